@@ -82,8 +82,12 @@ class AwsSettingsE2eTest {
         String classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
                 .filter(jar -> !jar.contains("ssooidc"))
                 .collect(Collectors.joining(File.pathSeparator));
-        return Program.of(
-                        Program.javaCommand("-cp", classPath, Connect.class.getName(), String.valueOf(timeoutSeconds)))
+        return Program.of(Program.javaCommand(
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        classPath,
+                        Connect.class.getName(),
+                        String.valueOf(timeoutSeconds)))
                 .withoutVariables("(?i)AWS_.*|.*_PROXY")
                 .environment(Map.of(
                         "HOME",

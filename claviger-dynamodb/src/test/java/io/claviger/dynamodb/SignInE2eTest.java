@@ -137,7 +137,11 @@ class SignInE2eTest {
                 .filter(jar -> !jar.contains("apache5-client") && !jar.contains("url-connection-client"))
                 .collect(Collectors.joining(File.pathSeparator));
         return Program.of(Program.javaCommand(
-                        "-cp", classPath, AwsSettingsE2eTest.Connect.class.getName(), String.valueOf(timeoutSeconds)))
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        classPath,
+                        AwsSettingsE2eTest.Connect.class.getName(),
+                        String.valueOf(timeoutSeconds)))
                 .withoutVariables("(?i)AWS_.*|.*_PROXY")
                 .environment(Map.of("HOME", home.toString(), "AWS_REGION", "eu-west-1"))
                 .environment(Map.of("AWS_ENDPOINT_URL", url, "AWS_EC2_METADATA_SERVICE_ENDPOINT", url))
