@@ -3,20 +3,26 @@ package io.claviger.spring.internal.idempotent;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.io.Writer;
 import java.lang.reflect.Type;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
 import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.MapperConfig;
@@ -102,7 +108,7 @@ final class Jackson3Json implements Json {
     @Override
     public Optional<Class<?>> findUncreatable(Type declared) {
         JavaType type = reader.constructType(declared);
-        Object deserializer = deserializer(type);
+        Object deserializer = askReader(context -> context.findRootValueDeserializer(type));
         if (deserializer instanceof AbstractDeserializer
                 || (deserializer instanceof BeanDeserializerBase bean
                         && !bean.getValueInstantiator().canInstantiate())) {
@@ -111,8 +117,11 @@ final class Jackson3Json implements Json {
         return hasElements(type) ? findUncreatable(type.getContentType()) : Optional.empty();
     }
 
-    private Object deserializer(JavaType type) {
-        return reader._deserializationContext().findRootValueDeserializer(type);
+    /** Jackson 3 offers the context of a mapper only through its parsers and generators. */
+    private Object askReader(Function<DeserializationContext, Object> question) {
+        try (JsonParser empty = reader.createParser("")) {
+            return question.apply((DeserializationContext) empty.objectReadContext());
+        }
     }
 
     @Override
@@ -131,7 +140,7 @@ final class Jackson3Json implements Json {
     @Override
     public boolean hasOwnReader(Class<?> type) {
         // Unlike that of a root value, this deserializer is not wrapped if the class has a type ID.
-        return !(reader._deserializationContext().findNonContextualValueDeserializer(reader.constructType(type))
+        return !(askReader(context -> context.findNonContextualValueDeserializer(reader.constructType(type)))
                 instanceof BeanDeserializer);
     }
 
@@ -155,8 +164,10 @@ final class Jackson3Json implements Json {
 
     @Override
     public boolean isBean(Class<?> type) {
-        Object serializer = writer._serializationContext().findValueSerializer(type);
-        return serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer;
+        try (JsonGenerator empty = writer.createGenerator(Writer.nullWriter())) {
+            Object serializer = ((SerializationContext) empty.objectWriteContext()).findValueSerializer(type);
+            return serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer;
+        }
     }
 
     /** As in {@link Jackson2Json}. */
