@@ -73,7 +73,8 @@ public @interface Idempotent {
      * a supertype of your own. It leaves out the order of sets and maps, the fields that are null or an empty {@code Optional}, and
      * those that Jackson is told never to set. If a setter or a constructor has a property without a field of that name, its
      * value could be in any field. In such a class, exclude a field with {@code @JsonIgnoreProperties}, not {@code @JsonIgnore}.
-     * The same holds for a record that has a {@code @JsonAnySetter}, a builder or a deserializer.
+     * The same holds for a record that has a {@code @JsonAnySetter}, a builder, a deserializer or a mix-in. A value that your
+     * own code or a form puts into an ignored field is not compared, so name it here if it must not differ.
      */
     String request() default "";
 

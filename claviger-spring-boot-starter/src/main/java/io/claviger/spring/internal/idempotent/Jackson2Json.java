@@ -160,8 +160,8 @@ final class Jackson2Json implements Json {
     public boolean hasOwnReader(Class<?> type) {
         try {
             // Unlike that of a root value, this deserializer is not wrapped if the class has a type ID.
-            return !(context().findNonContextualValueDeserializer(reader.constructType(type))
-                    instanceof BeanDeserializer);
+            Object deserializer = context().findNonContextualValueDeserializer(reader.constructType(type));
+            return !(deserializer instanceof BeanDeserializer) || reader.findMixInClassFor(type) != null;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed.getMessage(), failed);
         }

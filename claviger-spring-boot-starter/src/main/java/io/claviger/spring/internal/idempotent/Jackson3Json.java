@@ -3,7 +3,6 @@ package io.claviger.spring.internal.idempotent;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import java.io.Writer;
 import java.lang.reflect.Type;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,7 +12,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
-import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.AnnotationIntrospector;
 import tools.jackson.databind.BeanDescription;
@@ -22,7 +20,6 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectWriter;
-import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.MapperConfig;
@@ -117,7 +114,7 @@ final class Jackson3Json implements Json {
         return hasElements(type) ? findUncreatable(type.getContentType()) : Optional.empty();
     }
 
-    /** Jackson 3 offers the context of a mapper only through its parsers and generators. */
+    /** Jackson 3 offers the context of a mapper only through a parser. */
     private Object askReader(Function<DeserializationContext, Object> question) {
         try (JsonParser empty = reader.createParser("")) {
             return question.apply((DeserializationContext) empty.objectReadContext());
@@ -140,8 +137,10 @@ final class Jackson3Json implements Json {
     @Override
     public boolean hasOwnReader(Class<?> type) {
         // Unlike that of a root value, this deserializer is not wrapped if the class has a type ID.
-        return !(askReader(context -> context.findNonContextualValueDeserializer(reader.constructType(type)))
-                instanceof BeanDeserializer);
+        Object deserializer =
+                askReader(context -> context.findNonContextualValueDeserializer(reader.constructType(type)));
+        return !(deserializer instanceof BeanDeserializer)
+                || reader.deserializationConfig().findMixInClassFor(type) != null;
     }
 
     @Override
@@ -164,10 +163,9 @@ final class Jackson3Json implements Json {
 
     @Override
     public boolean isBean(Class<?> type) {
-        try (JsonGenerator empty = writer.createGenerator(Writer.nullWriter())) {
-            Object serializer = ((SerializationContext) empty.objectWriteContext()).findValueSerializer(type);
-            return serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer;
-        }
+        // A generator is the public way to this context, but an application's JsonFactory need not pass it on.
+        Object serializer = writer._serializationContext().findValueSerializer(type);
+        return serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer;
     }
 
     /** As in {@link Jackson2Json}. */

@@ -39,7 +39,7 @@ public interface Json {
     /** Returns the names among those whose values Jackson drops, although a constructor has a parameter for them. */
     Set<String> ignoredNames(Class<?> type);
 
-    /** Returns whether the application reads a bean with a deserializer or a builder. */
+    /** Returns whether the application reads a bean with a deserializer, a builder or a mix-in. */
     boolean hasOwnReader(Class<?> type);
 
     /** Returns whether Jackson writes a class property by property, and not with a serializer of its own. */

@@ -53,7 +53,7 @@ class JsonTest {
     private static final IdempotencyKey KEY = new IdempotencyKey("{}", "k", "k");
 
     private final int version;
-    private final Json json;
+    private Json json;
 
     JsonTest(int version) {
         this.version = version;
@@ -513,6 +513,29 @@ class JsonTest {
     void O34_anIgnoredComponentCountsBesideAnAnySetter() {
         assertAmountCounts(WithRest.class);
         assertAmountCounts(WithSink.class);
+    }
+
+    public record Mixed(@JsonIgnore long amount) {
+        public static Mixed of(Map<String, Long> whole) {
+            return new Mixed(whole.getOrDefault("amount", 0L));
+        }
+    }
+
+    interface ReadsWhole {
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        static Mixed of(Map<String, Long> whole) {
+            throw new AssertionError("Jackson takes only the annotations of a mix-in: " + whole);
+        }
+    }
+
+    @Test
+    void O34_anIgnoredComponentCountsIfAMixInMayFillIt() {
+        json = version == 2
+                ? new Jackson2Json(new ObjectMapper().addMixIn(Mixed.class, ReadsWhole.class))
+                : new Jackson3Json(JsonMapper.builder()
+                        .addMixIn(Mixed.class, ReadsWhole.class)
+                        .build());
+        assertAmountCounts(Mixed.class);
     }
 
     private void assertAmountCounts(Class<?> type) {
