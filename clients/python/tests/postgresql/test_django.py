@@ -140,6 +140,19 @@ def test_a_second_step_with_a_receipt_fails_the_job_and_is_not_skipped(django):
         """
     first, second, count = lines(django(code))
     assert "has only one receipt" in first and "has only one receipt" in second and count == "1"
+    assert "has committed" in first
+
+
+def test_an_attempt_can_repeat_its_task_after_the_commit(django):
+    code = """
+        call_command("migrate", verbosity=0)
+        task = with_receipt(add)
+        def retries(attempt):
+            task(attempt)
+            return task(attempt)
+        print(client.once(name, "v1").run(retries).ran, entries())
+        """
+    assert lines(django(code)) == ["True 1"]
 
 
 def test_a_transaction_commits_inside_its_lock_and_rolls_back_after_a_loss(django):

@@ -17,8 +17,8 @@ from ._transactions import refuse_open_transaction
 
 _USER = "a job with a receipt"
 
-# For the lease of each attempt, the databases in which its receipt has been written or found.
-_settled: weakref.WeakKeyDictionary[Lease, set[str]] = weakref.WeakKeyDictionary()
+# For the lease of each attempt, the step that has written or found its receipt in each database.
+_settled: weakref.WeakKeyDictionary[Lease, dict[str, object]] = weakref.WeakKeyDictionary()
 
 
 def with_receipt(work: Callable[[Attempt], object], using: str | None = None) -> Callable[[Attempt], object]:
@@ -36,16 +36,18 @@ def with_receipt(work: Callable[[Attempt], object], using: str | None = None) ->
     if inspect.iscoroutinefunction(work):
         raise TypeError("a transaction of Django needs a plain function. In a coroutine, run the job through sync_to_async")
     refuse_open_transaction(alias, _USER)  # Usually that is just before the job, so it uses up no attempt.
+    step = object()  # The task itself could refer to the lease, and so keep its entry for ever.
 
     def task(attempt: Attempt) -> object:
-        settled = _settled.setdefault(attempt.lease, set())
-        if alias in settled:  # It would take the receipt of the first step for its own, and skip its work.
+        settled = _settled.setdefault(attempt.lease, {})
+        if settled.get(alias, step) is not step:  # It would take the receipt of the first step for its own, and skip its work.
             raise transaction.TransactionManagementError(
                 f"a run of the job {attempt.lease.name!r} has only one receipt in the database {alias!r}, and an earlier step"
-                " has used it. Put all work into one with_receipt, or give each step a job of its own"
+                " has committed with it. Give this step a job of its own. One with_receipt for both steps also works, but only"
+                " from the next key on"
             )
         result = commit_once(attempt)
-        settled.add(alias)
+        settled[alias] = step
         return result
 
     def commit_once(attempt: Attempt) -> object:
