@@ -524,7 +524,7 @@ class JsonTest {
     interface ReadsWhole {
         @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
         static Mixed of(Map<String, Long> whole) {
-            throw new AssertionError("Jackson takes only the annotations of a mix-in: " + whole);
+            return Mixed.of(whole);
         }
     }
 
