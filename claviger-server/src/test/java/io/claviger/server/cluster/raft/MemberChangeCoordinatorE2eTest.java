@@ -147,7 +147,8 @@ class MemberChangeCoordinatorE2eTest {
         a.stop();
         assertThat(result.get()).isEqualTo(MemberChangeCoordinator.DEPOSED);
         WAIT.until(() -> b.serves() || c.serves());
-        assertThat(b.log().members()).hasSize(3);
+        // The copy of the members on b can be older than the change of leader, and still have d from its first time.
+        WAIT.until(() -> b.log().members().equals(List.of(a.member, b.member, c.member)));
     }
 
     @Test
