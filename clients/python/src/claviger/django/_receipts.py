@@ -43,8 +43,8 @@ def with_receipt(work: Callable[[Attempt], object], using: str | None = None) ->
         if settled.get(alias, step) is not step:  # It would take the receipt of the first step for its own, and skip its work.
             raise transaction.TransactionManagementError(
                 f"a run of the job {attempt.lease.name!r} has only one receipt in the database {alias!r}, and an earlier step"
-                " has committed with it. Give this step a job of its own. One with_receipt for both steps also works, but only"
-                " from the next key on"
+                " has committed with it. Give this step a job of its own. Joining both steps in one with_receipt helps"
+                " only runs with other keys, because this run would find its receipt and skip both"
             )
         result = commit_once(attempt)
         settled[alias] = step
