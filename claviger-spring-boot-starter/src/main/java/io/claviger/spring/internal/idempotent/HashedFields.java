@@ -11,13 +11,13 @@ import java.beans.PropertyDescriptor;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.springframework.beans.BeanUtils;
@@ -50,8 +50,7 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
             return Optional.empty();
         }
         List<List<String>> settable = json.settableNames(type);
-        List<Field> fields =
-                select(type, settable, (field, name) -> field.getName().equals(name));
+        List<Field> fields = select(type, settable);
         if (!fields.stream().allMatch(Field::trySetAccessible)) {
             throw new IllegalArgumentException("the fields of " + type.getName() + " cannot be read");
         }
@@ -60,17 +59,30 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
                 type,
                 settable.stream()
                         .filter(names -> !ignored.contains(names.get(1)))
-                        .toList(),
-                HashedFields::mayHold);
+                        .map(names -> namesOfFields(type, names))
+                        .toList());
         return Optional.of(new HashedFields(
                 fields, fields.stream().filter(counting::contains).toList()));
     }
 
-    /** Jackson 2 calls the property of a field such as eMail "email". A constant such as EMAIL holds only that name. */
-    private static boolean mayHold(Field field, String property) {
-        return !Modifier.isStatic(field.getModifiers())
-                && (field.getName().equalsIgnoreCase(property)
-                        || field.getName().equalsIgnoreCase("is" + property));
+    /**
+     * Returns the names of the fields that belong to a property by convention. The name of its setter is needed too, because
+     * Jackson 2 calls the property of eMail and setEMail "email". A constant such as EMAIL holds no value of the property.
+     */
+    private static List<String> namesOfFields(Class<?> type, List<String> names) {
+        List<String> ofSetters = Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
+                .map(Method::getName)
+                .filter(method -> method.equalsIgnoreCase("set" + names.get(0)))
+                .map(setter -> setter.substring("set".length()))
+                .distinct()
+                .toList();
+        return Stream.concat(names.stream(), ofSetters.size() == 1 ? ofSetters.stream() : Stream.empty())
+                .flatMap(name -> Stream.of(name, StringUtils.uncapitalize(name), "is" + StringUtils.capitalize(name)))
+                .filter(name -> {
+                    Field field = ReflectionUtils.findField(type, name);
+                    return field != null && !Modifier.isStatic(field.getModifiers());
+                })
+                .toList();
     }
 
     /** Returns the ignored names, or none if their values can still reach the object, as when the application reads the JSON itself. */
@@ -103,22 +115,23 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
                         .anyMatch(member -> member.isAnnotationPresent(JsonAnySetter.class));
     }
 
-    private static List<Field> select(
-            Class<?> type, List<List<String>> settable, BiPredicate<Field, String> isSameName) {
-        List<Field> all = new ArrayList<>();
-        ReflectionUtils.doWithFields(type, all::add);
-        Predicate<String> hasField = property -> all.stream()
-                .anyMatch(field -> isSameName.test(field, property)
-                        || isSameName.test(field, "is" + StringUtils.capitalize(property)));
+    private static List<Field> select(Class<?> type, List<List<String>> settable) {
         // A constructor or a setter without a field of its name can put its value into any field.
         boolean hasUntracedInput =
-                settable.stream().anyMatch(names -> names.stream().noneMatch(hasField));
-        Predicate<Field> isSettable = field -> hasUntracedInput
-                || settable.stream().flatMap(List::stream).anyMatch(name -> isSameName.test(field, name));
-        return all.stream().filter(field -> counts(type, field, isSettable)).toList();
+                settable.stream().anyMatch(names -> names.stream().noneMatch(name -> hasField(type, name)));
+        Predicate<String> isSettable =
+                name -> hasUntracedInput || settable.stream().anyMatch(names -> names.contains(name));
+        List<Field> fields = new ArrayList<>();
+        ReflectionUtils.doWithFields(type, fields::add, field -> counts(type, field, isSettable));
+        return fields;
     }
 
-    private static boolean counts(Class<?> type, Field field, Predicate<Field> isSettable) {
+    private static boolean hasField(Class<?> type, String property) {
+        return ReflectionUtils.findField(type, property) != null
+                || ReflectionUtils.findField(type, "is" + StringUtils.capitalize(property)) != null;
+    }
+
+    private static boolean counts(Class<?> type, Field field, Predicate<String> isSettable) {
         JsonIgnoreProperties ignored = AnnotationUtils.findAnnotation(type, JsonIgnoreProperties.class);
         if (field.isSynthetic()
                 || Modifier.isStatic(field.getModifiers())
@@ -129,7 +142,7 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
                         && List.of(ignored.value()).contains(field.getName()))) {
             return false;
         }
-        boolean isSetByClient = isSettable.test(field)
+        boolean isSetByClient = isSettable.test(field.getName())
                 || field.isAnnotationPresent(JsonAnySetter.class)
                 || (Map.class.isAssignableFrom(field.getType()) && hasMethodWith(type, JsonAnySetter.class));
         boolean isMarkedInternal = Modifier.isTransient(field.getModifiers())

@@ -128,15 +128,15 @@ final class Jackson2Json implements Json {
 
     private Object deserializer(JavaType type) {
         try {
-            return context().findRootValueDeserializer(type);
+            return context(reader).findRootValueDeserializer(type);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed.getMessage(), failed);
         }
     }
 
-    private DefaultDeserializationContext context() {
-        return ((DefaultDeserializationContext) reader.getDeserializationContext())
-                .createDummyInstance(reader.getDeserializationConfig());
+    private static DefaultDeserializationContext context(ObjectMapper mapper) {
+        return ((DefaultDeserializationContext) mapper.getDeserializationContext())
+                .createDummyInstance(mapper.getDeserializationConfig());
     }
 
     @Override
@@ -160,8 +160,8 @@ final class Jackson2Json implements Json {
     public boolean hasOwnReader(Class<?> type) {
         try {
             // Unlike that of a root value, this deserializer is not wrapped if the class has a type ID.
-            Object deserializer = context().findNonContextualValueDeserializer(reader.constructType(type));
-            return !(deserializer instanceof BeanDeserializer) || reader.findMixInClassFor(type) != null;
+            Object deserializer = context(writer).findNonContextualValueDeserializer(writer.constructType(type));
+            return !(deserializer instanceof BeanDeserializer) || writer.findMixInClassFor(type) != null;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed.getMessage(), failed);
         }

@@ -105,7 +105,7 @@ final class Jackson3Json implements Json {
     @Override
     public Optional<Class<?>> findUncreatable(Type declared) {
         JavaType type = reader.constructType(declared);
-        Object deserializer = askReader(context -> context.findRootValueDeserializer(type));
+        Object deserializer = ask(reader, context -> context.findRootValueDeserializer(type));
         if (deserializer instanceof AbstractDeserializer
                 || (deserializer instanceof BeanDeserializerBase bean
                         && !bean.getValueInstantiator().canInstantiate())) {
@@ -114,10 +114,10 @@ final class Jackson3Json implements Json {
         return hasElements(type) ? findUncreatable(type.getContentType()) : Optional.empty();
     }
 
-    /** Jackson 3 offers the context of a mapper only through a parser. */
-    private Object askReader(Function<DeserializationContext, Object> question) {
-        try (JsonParser empty = reader.createParser("")) {
-            return question.apply((DeserializationContext) empty.objectReadContext());
+    /** Jackson 3 offers the context of a mapper only through a parser. Returns null if the application's factory drops it. */
+    private static @Nullable Object ask(JsonMapper mapper, Function<DeserializationContext, Object> question) {
+        try (JsonParser empty = mapper.createParser("")) {
+            return empty.objectReadContext() instanceof DeserializationContext context ? question.apply(context) : null;
         }
     }
 
@@ -138,9 +138,9 @@ final class Jackson3Json implements Json {
     public boolean hasOwnReader(Class<?> type) {
         // Unlike that of a root value, this deserializer is not wrapped if the class has a type ID.
         Object deserializer =
-                askReader(context -> context.findNonContextualValueDeserializer(reader.constructType(type)));
+                ask(writer, context -> context.findNonContextualValueDeserializer(writer.constructType(type)));
         return !(deserializer instanceof BeanDeserializer)
-                || reader.deserializationConfig().findMixInClassFor(type) != null;
+                || writer.deserializationConfig().findMixInClassFor(type) != null;
     }
 
     @Override

@@ -39,7 +39,10 @@ public interface Json {
     /** Returns the names among those whose values Jackson drops, although a constructor has a parameter for them. */
     Set<String> ignoredNames(Class<?> type);
 
-    /** Returns whether the application reads a bean with a deserializer, a builder or a mix-in. */
+    /**
+     * Returns whether the application may read a bean with a deserializer, a builder or a mix-in. This goes by the
+     * application's settings, and not by those for results. Throws if Jackson cannot read the class with them.
+     */
     boolean hasOwnReader(Class<?> type);
 
     /** Returns whether Jackson writes a class property by property, and not with a serializer of its own. */

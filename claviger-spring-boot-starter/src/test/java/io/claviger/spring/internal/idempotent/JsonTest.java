@@ -17,6 +17,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
 import java.io.ByteArrayInputStream;
+import java.io.Writer;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
@@ -42,6 +43,11 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.InputStreamSource;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
@@ -436,6 +442,38 @@ class JsonTest {
                 });
     }
 
+    @com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = BuiltInPart.Builder.class)
+    @JsonDeserialize(builder = BuiltInPart.Builder.class)
+    public record BuiltInPart(String currency, @JsonIgnore long amount) {
+        @JsonIgnoreProperties("lines")
+        public static class Builder {
+            private long amount;
+
+            public Builder withAmount(long sent) {
+                amount = sent;
+                return this;
+            }
+
+            public Builder withLines(Map<Deposit, Long> lines) {
+                return withAmount(lines.size());
+            }
+
+            public BuiltInPart build() {
+                return new BuiltInPart("EUR", amount);
+            }
+        }
+    }
+
+    record Unreadable(Map<Deposit, Long> lines, @JsonIgnore String trace) {}
+
+    @Test
+    void O34_theMapperOfTheApplicationDecidesWhetherAClientCanSendAClass() {
+        assertThat(isSame(new BuiltInPart("EUR", 10), new BuiltInPart("EUR", 9999)))
+                .isFalse();
+        assertThat(isSame(new Unreadable(Map.of(), "a"), new Unreadable(Map.of(), "b")))
+                .isTrue();
+    }
+
     public record Stamped(long amount, @JsonIgnore UUID trace) {
         public Stamped(long amount) {
             this(amount, UUID.randomUUID());
@@ -491,13 +529,55 @@ class JsonTest {
         }
     }
 
+    public static class BesideConstantOfSetter {
+        static final String AMOUNT = "amount";
+
+        public transient long cents;
+
+        @JsonProperty(AMOUNT)
+        public void setAMOUNT(long amount) {
+            cents = 100 * amount;
+        }
+    }
+
     @Test
     void O34_aFieldThatASetterFillsCountsDespiteSimilarNames() {
         assertAmountCounts(NamedByConstant.class);
-        // With Jackson 3, the first hash lacks this field, and must stay as it is in 0.6.0.
+        // With Jackson 3, the first hash lacks these fields, and must stay as it is in 0.6.0.
         if (version == 2) {
             assertAmountCounts(Prefixed.class);
+            assertAmountCounts(BesideConstantOfSetter.class);
         }
+    }
+
+    public static class InCents {
+        public transient long cents;
+
+        public void setAmount(long amount) {
+            cents = 100 * amount;
+        }
+    }
+
+    public static class BesideFlag extends InCents {
+        public boolean isamount;
+    }
+
+    public static class BesideOtherCase extends InCents {
+        long aMount;
+    }
+
+    public static class BesideOtherSetter extends BesideOtherCase {
+        @JsonProperty("mount")
+        public void setAMount(long mount) {
+            aMount = mount;
+        }
+    }
+
+    @Test
+    void O34_aFieldWhoseNameIsOnlySimilarDoesNotStandForASetter() {
+        assertAmountCounts(BesideFlag.class);
+        // Jackson 3 joins aMount with the only setter, and Jackson 2 joins the two setters.
+        assertAmountCounts(version == 2 ? BesideOtherCase.class : BesideOtherSetter.class);
     }
 
     public record WithRest(
@@ -536,6 +616,28 @@ class JsonTest {
                         .addMixIn(Mixed.class, ReadsWhole.class)
                         .build());
         assertAmountCounts(Mixed.class);
+    }
+
+    /** Its parsers and generators do not know their mapper. */
+    private static final class FactoryWithoutContext extends JsonFactory {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public JsonParser createParser(ObjectReadContext dropped, String text) {
+            return super.createParser(ObjectReadContext.empty(), text);
+        }
+
+        @Override
+        public JsonGenerator createGenerator(ObjectWriteContext dropped, Writer out) {
+            return super.createGenerator(ObjectWriteContext.empty(), out);
+        }
+    }
+
+    @Test
+    void O34_anIgnoredComponentCountsIfTheMapperCannotBeAskedHowItReads() {
+        json = new Jackson3Json(JsonMapper.builder(new FactoryWithoutContext()).build());
+        assertThat(isSame(new Built("EUR", 10), new Built("EUR", 10))).isTrue();
+        assertThat(isSame(new Built("EUR", 10), new Built("EUR", 9999))).isFalse();
     }
 
     private void assertAmountCounts(Class<?> type) {
