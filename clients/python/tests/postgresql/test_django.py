@@ -143,8 +143,21 @@ def test_a_second_step_with_a_receipt_fails_the_job_and_is_not_skipped(django):
     assert "has committed" in first
 
 
-def test_an_attempt_can_repeat_its_task_after_the_commit(django):
+def test_a_second_step_fails_the_job_if_the_first_has_raised_after_its_commit(django):
     code = """
+        call_command("migrate", verbosity=0)
+        def two_steps(attempt):
+            failure(lambda: with_receipt(lambda _: transaction.on_commit(lambda: 1 / 0))(attempt))
+            with_receipt(add)(attempt)
+        print(failure(lambda: client.once(name, "v1").run(two_steps)))
+        """
+    assert "has only one receipt" in lines(django(code))[0]
+
+
+def test_an_attempt_can_repeat_its_task_after_the_commit_and_is_told_that_it_does_no_work(django):
+    code = """
+        import logging
+        logging.getLogger("claviger").addHandler(logging.StreamHandler(sys.stdout))
         call_command("migrate", verbosity=0)
         task = with_receipt(add)
         def retries(attempt):
@@ -152,7 +165,8 @@ def test_an_attempt_can_repeat_its_task_after_the_commit(django):
             return task(attempt)
         print(client.once(name, "v1").run(retries).ran, entries())
         """
-    assert lines(django(code)) == ["True 1"]
+    warning, outcome = lines(django(code))
+    assert "does no work" in warning and outcome == "True 1"
 
 
 def test_a_transaction_commits_inside_its_lock_and_rolls_back_after_a_loss(django):
