@@ -73,8 +73,9 @@ public @interface Idempotent {
      * a supertype of your own. It leaves out the order of sets and maps, the fields that are null or an empty {@code Optional}, and
      * those that Jackson is told never to set. If a setter or a constructor has a property without a field of that name, its
      * value could be in any field. In such a class, exclude a field with {@code @JsonIgnoreProperties}, not {@code @JsonIgnore}.
-     * The same holds for a record that has a {@code @JsonAnySetter}, a builder, a deserializer or a mix-in. A value that your
-     * own code or a form puts into an ignored field is not compared, so name it here if it must not differ.
+     * The same holds for a record that has a {@code @JsonAnySetter}, a builder, a deserializer, a mix-in, or a creator that takes
+     * its whole value. A value that a form or your own code puts into an ignored field is not compared, even if that code is
+     * another setter, or a deserializer that an outer class names. Name such a value here if it must not differ.
      */
     String request() default "";
 

@@ -2,14 +2,12 @@ package io.claviger.spring.internal.idempotent;
 
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonBackReference;
-import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
 import java.beans.PropertyDescriptor;
 import java.lang.annotation.Annotation;
-import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -54,15 +52,18 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
         if (!fields.stream().allMatch(Field::trySetAccessible)) {
             throw new IllegalArgumentException("the fields of " + type.getName() + " cannot be read");
         }
-        Set<String> ignored = droppedNames(type, json);
-        List<Field> counting = select(
+        Set<String> ignored = json.ignoredNames(type);
+        List<Field> traced = select(
                 type,
                 settable.stream()
                         .filter(names -> !ignored.contains(names.get(1)))
                         .map(names -> namesOfFields(type, names))
                         .toList());
-        return Optional.of(new HashedFields(
-                fields, fields.stream().filter(counting::contains).toList()));
+        List<Field> compared = fields.stream()
+                .filter(field -> traced.contains(field) || !isIgnored(type, field))
+                .toList();
+        boolean countsAll = compared.equals(fields) || IndirectInput.isPossible(type, compared, json);
+        return Optional.of(new HashedFields(fields, countsAll ? fields : compared));
     }
 
     /**
@@ -83,36 +84,6 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
                     return field != null && !Modifier.isStatic(field.getModifiers());
                 })
                 .toList();
-    }
-
-    /** Returns the ignored names, or none if their values can still reach the object, as when the application reads the JSON itself. */
-    private static Set<String> droppedNames(Class<?> type, Json json) {
-        Set<String> ignored = json.ignoredNames(type);
-        if (ignored.isEmpty() || hasAnySetter(type)) {
-            return Set.of();
-        }
-        boolean hasCreatorOfWholeValue = Stream.<Executable[]>of(
-                        type.getDeclaredConstructors(), type.getDeclaredMethods())
-                .flatMap(Stream::of)
-                .anyMatch(
-                        creator -> creator.getParameterCount() == 1 && creator.isAnnotationPresent(JsonCreator.class));
-        try {
-            return hasCreatorOfWholeValue || json.hasOwnReader(type) ? Set.of() : ignored;
-        } catch (RuntimeException unreadable) {
-            // No client can have sent a class that Jackson cannot read.
-            return ignored;
-        }
-    }
-
-    /** In such a class, Jackson passes an ignored name to the constructor all the same. */
-    private static boolean hasAnySetter(Class<?> type) {
-        return hasMethodWith(type, JsonAnySetter.class)
-                || Stream.concat(
-                                Stream.of(type.getDeclaredFields()),
-                                Stream.of(type.getDeclaredConstructors())
-                                        .map(Executable::getParameters)
-                                        .flatMap(Stream::of))
-                        .anyMatch(member -> member.isAnnotationPresent(JsonAnySetter.class));
     }
 
     private static List<Field> select(Class<?> type, List<List<String>> settable) {
@@ -145,12 +116,15 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
         boolean isSetByClient = isSettable.test(field.getName())
                 || field.isAnnotationPresent(JsonAnySetter.class)
                 || (Map.class.isAssignableFrom(field.getType()) && hasMethodWith(type, JsonAnySetter.class));
-        boolean isMarkedInternal = Modifier.isTransient(field.getModifiers())
-                || find(type, field, JsonIgnore.class).filter(JsonIgnore::value).isPresent()
+        boolean isMarkedInternal = Modifier.isTransient(field.getModifiers()) || isIgnored(type, field);
+        return isSetByClient || !isMarkedInternal;
+    }
+
+    private static boolean isIgnored(Class<?> type, Field field) {
+        return find(type, field, JsonIgnore.class).filter(JsonIgnore::value).isPresent()
                 || find(type, field, JsonProperty.class)
                         .filter(property -> property.access() == JsonProperty.Access.READ_ONLY)
                         .isPresent();
-        return isSetByClient || !isMarkedInternal;
     }
 
     /** Returns an annotation of a field, or of its getter. */

@@ -434,12 +434,9 @@ class JsonTest {
 
     @Test
     void O34_anIgnoredComponentCountsIfTheApplicationReadsTheJson() {
-        Map.of(Cents.class, "\"N\"", Built.class, "{\"cents\": N}", Mapped.class, "{\"cents\": N}")
-                .forEach((type, text) -> {
-                    Object small = Objects.requireNonNull(json.read(text.replace("N", "10"), type));
-                    Object large = Objects.requireNonNull(json.read(text.replace("N", "9999"), type));
-                    assertThat(isSame(small, large)).as(type.getSimpleName()).isFalse();
-                });
+        assertSentValueCounts(Cents.class, "\"N\"");
+        assertSentValueCounts(Built.class, "{\"cents\": N}");
+        assertSentValueCounts(Mapped.class, "{\"cents\": N}");
     }
 
     @com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = BuiltInPart.Builder.class)
@@ -580,6 +577,95 @@ class JsonTest {
         assertAmountCounts(version == 2 ? BesideOtherCase.class : BesideOtherSetter.class);
     }
 
+    public record Constructed(String last, @JsonIgnore String number) {
+        public Constructed(String number) {
+            this("", number);
+        }
+    }
+
+    public record Converted(String last, @JsonIgnore String number) {
+        public static Converted valueOf(String text) {
+            return new Converted("", text);
+        }
+    }
+
+    public record Parsed(String last, @JsonIgnore String number) {
+        public static Parsed fromString(String text) {
+            return new Parsed("", text);
+        }
+    }
+
+    public record Numbered(String last, @JsonIgnore long number) {
+        public Numbered(long number) {
+            this("", number);
+        }
+    }
+
+    @Test
+    void O34_anIgnoredComponentCountsIfJacksonCreatesTheRecordFromAScalar() {
+        assertSentValueCounts(Constructed.class, "\"N\"");
+        assertSentValueCounts(Converted.class, "\"N\"");
+        assertSentValueCounts(Parsed.class, "\"N\"");
+        assertSentValueCounts(Numbered.class, "N");
+    }
+
+    /** For Jackson 2, this field makes all others count in the first hash. */
+    public static class WithMail {
+        private String eMail = "";
+
+        public String getEMail() {
+            return eMail;
+        }
+
+        public void setEMail(String eMail) {
+            this.eMail = eMail;
+        }
+    }
+
+    public static class MailAndRest extends WithMail {
+        @JsonIgnore
+        private final List<Object> rest = new ArrayList<>();
+
+        @JsonAnySetter
+        public void add(String name, Object value) {
+            rest.add(value);
+        }
+    }
+
+    public static class MailAndCreator extends WithMail {
+        @JsonIgnore
+        public long pin;
+
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        static MailAndCreator of(Map<String, Long> whole) {
+            MailAndCreator created = new MailAndCreator();
+            created.pin = whole.getOrDefault("amount", 0L);
+            return created;
+        }
+    }
+
+    public static class MailAndTransient extends WithMail {
+        private transient String whole = "";
+        private String card = "";
+
+        public String getCard() {
+            return card + whole.length();
+        }
+
+        public void setCard(String number) {
+            whole = number;
+            card = "****";
+        }
+    }
+
+    @Test
+    void O34_theFieldsOfABeanCountAsInTheFirstHashIfAValueCanBypassItsSetters() {
+        json = Jackson2Json.withDefaults();
+        assertAmountCounts(MailAndRest.class);
+        assertAmountCounts(MailAndCreator.class);
+        assertSentValueCounts(MailAndTransient.class, "{\"card\": \"N\"}");
+    }
+
     public record WithRest(
             @JsonIgnore long amount, @JsonAnySetter Map<String, Object> rest) {}
 
@@ -641,8 +727,12 @@ class JsonTest {
     }
 
     private void assertAmountCounts(Class<?> type) {
-        Object small = Objects.requireNonNull(json.read("{\"amount\": 10}", type));
-        Object large = Objects.requireNonNull(json.read("{\"amount\": 9999}", type));
+        assertSentValueCounts(type, "{\"amount\": N}");
+    }
+
+    private void assertSentValueCounts(Class<?> type, String textWithN) {
+        Object small = Objects.requireNonNull(json.read(textWithN.replace("N", "10"), type));
+        Object large = Objects.requireNonNull(json.read(textWithN.replace("N", "9999"), type));
         assertThat(isSame(small, large)).as(type.getSimpleName()).isFalse();
     }
 }
