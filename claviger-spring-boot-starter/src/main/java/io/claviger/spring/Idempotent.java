@@ -75,7 +75,7 @@ public @interface Idempotent {
      * value could be in any field. In such a class, exclude a field with {@code @JsonIgnoreProperties}, not {@code @JsonIgnore}.
      * The same holds for a record that has a {@code @JsonAnySetter}, a builder, a deserializer, a mix-in, or a creator that takes
      * its whole value. A value that a form or your own code puts into an ignored field is not compared, even if that code is
-     * another setter, or a deserializer that an outer class names. Name such a value here if it must not differ.
+     * a deserializer that an outer class names. Name such a value here if it must not differ.
      */
     String request() default "";
 

@@ -9,7 +9,6 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import java.beans.PropertyDescriptor;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,38 +51,15 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
         if (!fields.stream().allMatch(Field::trySetAccessible)) {
             throw new IllegalArgumentException("the fields of " + type.getName() + " cannot be read");
         }
-        Set<String> ignored = json.ignoredNames(type);
-        List<Field> traced = select(
+        // The setters of a bean can put a client's value into an ignored field, so only a record gets a second list.
+        Set<String> ignored = type.isRecord() ? json.ignoredNames(type) : Set.of();
+        List<Field> compared = select(
                 type,
                 settable.stream()
                         .filter(names -> !ignored.contains(names.get(1)))
-                        .map(names -> namesOfFields(type, names))
                         .toList());
-        List<Field> compared = fields.stream()
-                .filter(field -> traced.contains(field) || !isIgnored(type, field))
-                .toList();
         boolean countsAll = compared.equals(fields) || IndirectInput.isPossible(type, compared, json);
         return Optional.of(new HashedFields(fields, countsAll ? fields : compared));
-    }
-
-    /**
-     * Returns the names of the fields that belong to a property by convention. The name of its setter is needed too, because
-     * Jackson 2 calls the property of eMail and setEMail "email". A constant such as EMAIL holds no value of the property.
-     */
-    private static List<String> namesOfFields(Class<?> type, List<String> names) {
-        List<String> ofSetters = Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
-                .map(Method::getName)
-                .filter(method -> method.equalsIgnoreCase("set" + names.get(0)))
-                .map(setter -> setter.substring("set".length()))
-                .distinct()
-                .toList();
-        return Stream.concat(names.stream(), ofSetters.size() == 1 ? ofSetters.stream() : Stream.empty())
-                .flatMap(name -> Stream.of(name, StringUtils.uncapitalize(name), "is" + StringUtils.capitalize(name)))
-                .filter(name -> {
-                    Field field = ReflectionUtils.findField(type, name);
-                    return field != null && !Modifier.isStatic(field.getModifiers());
-                })
-                .toList();
     }
 
     private static List<Field> select(Class<?> type, List<List<String>> settable) {
@@ -116,15 +92,12 @@ record HashedFields(List<Field> ofFirstHash, List<Field> withoutIgnored) {
         boolean isSetByClient = isSettable.test(field.getName())
                 || field.isAnnotationPresent(JsonAnySetter.class)
                 || (Map.class.isAssignableFrom(field.getType()) && hasMethodWith(type, JsonAnySetter.class));
-        boolean isMarkedInternal = Modifier.isTransient(field.getModifiers()) || isIgnored(type, field);
-        return isSetByClient || !isMarkedInternal;
-    }
-
-    private static boolean isIgnored(Class<?> type, Field field) {
-        return find(type, field, JsonIgnore.class).filter(JsonIgnore::value).isPresent()
+        boolean isMarkedInternal = Modifier.isTransient(field.getModifiers())
+                || find(type, field, JsonIgnore.class).filter(JsonIgnore::value).isPresent()
                 || find(type, field, JsonProperty.class)
                         .filter(property -> property.access() == JsonProperty.Access.READ_ONLY)
                         .isPresent();
+        return isSetByClient || !isMarkedInternal;
     }
 
     /** Returns an annotation of a field, or of its getter. */

@@ -2,6 +2,7 @@ package io.claviger.spring.internal.idempotent;
 
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -12,14 +13,14 @@ import java.util.stream.Stream;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Finds the ways in which a client's value can bypass the properties of a class, and so reach a field that Jackson ignores. */
+/** Finds the ways in which a client's value can bypass the properties of a record, and so reach a component that Jackson ignores. */
 final class IndirectInput {
     /** Jackson calls these methods without an annotation. */
     private static final Set<String> FACTORIES = Set.of("valueOf", "fromString");
 
     private IndirectInput() {}
 
-    /** Returns whether a class has such a way. {@code compared} has its fields that count in any case. */
+    /** Returns whether a record has such a way. {@code compared} has its fields that count in any case. */
     static boolean isPossible(Class<?> type, List<Field> compared, Json json) {
         boolean hasCreatorOfWholeValue = Stream.<Executable[]>of(
                         type.getDeclaredConstructors(), type.getDeclaredMethods())
@@ -27,7 +28,10 @@ final class IndirectInput {
                 .filter(creator -> creator.getParameterCount() == 1)
                 .anyMatch(creator ->
                         creator.isAnnotationPresent(JsonCreator.class) || takesUntracedScalar(creator, compared));
-        return hasCreatorOfWholeValue || hasAnySetter(type) || hasOwnReader(type, json);
+        // Jackson 2 fills an unwrapped component although it is ignored.
+        boolean ignoresUnwrapped = Stream.of(type.getDeclaredFields())
+                .anyMatch(field -> field.isAnnotationPresent(JsonUnwrapped.class) && !compared.contains(field));
+        return hasCreatorOfWholeValue || ignoresUnwrapped || hasAnySetter(type) || hasOwnReader(type, json);
     }
 
     /** Jackson passes a string, a number or a boolean that stands for the whole object to a creator with one parameter. */

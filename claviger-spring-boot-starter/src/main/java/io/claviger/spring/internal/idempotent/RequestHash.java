@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 /**
  * The one or two hashes of a request, in hexadecimal digits.
  *
- * <p>Instances of 0.6.0 share the receipts, and compare only the first hash. It includes some fields that Jackson ignores,
- * such as a component of a record. The second hash leaves those out. A receipt keeps it as white space after its JSON, which
+ * <p>Instances of 0.6.0 share the receipts, and compare only the first hash. It includes the components of records that
+ * Jackson ignores. The second hash leaves those out. A receipt keeps it as white space after its JSON, which
  * is the only place where 0.6.0 accepts further content.
  *
  * @param withoutIgnored empty if it equals the first hash

@@ -10,14 +10,12 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
 import java.io.ByteArrayInputStream;
-import java.io.Writer;
 import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
@@ -30,7 +28,6 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -43,27 +40,15 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.InputStreamSource;
-import tools.jackson.core.JsonGenerator;
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.ObjectReadContext;
-import tools.jackson.core.ObjectWriteContext;
-import tools.jackson.core.json.JsonFactory;
-import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 
 /** Tests results and the hashes of requests with both versions of Jackson. */
 @ParameterizedClass
 @ValueSource(ints = {2, 3})
-class JsonTest {
-    private static final IdempotencyKey KEY = new IdempotencyKey("{}", "k", "k");
-
-    private final int version;
-    private Json json;
-
+class JsonTest extends JsonFixture {
     JsonTest(int version) {
-        this.version = version;
-        this.json = version == 2 ? Jackson2Json.withDefaults() : Jackson3Json.withDefaults();
+        super(version);
     }
 
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -137,10 +122,6 @@ class JsonTest {
 
     private String hash(Object request) {
         return hashes(request).first();
-    }
-
-    private RequestHash hashes(Object request) {
-        return RequestHasher.hash(KEY, request, json, new HashMap<>());
     }
 
     @Test
@@ -321,31 +302,6 @@ class JsonTest {
     record Renamed(
             @JsonProperty("what") String item, @JsonIgnore long arrived, List<Booking> parts) {}
 
-    /** Has the accessors that Lombok would write. */
-    public static class Contact {
-        private String eMail;
-
-        @JsonIgnore
-        public long arrived = System.nanoTime();
-
-        Contact(String eMail) {
-            this.eMail = eMail;
-        }
-
-        public String getEMail() {
-            return eMail;
-        }
-
-        public void setEMail(String eMail) {
-            this.eMail = eMail;
-        }
-    }
-
-    private boolean isSame(Object first, Object retry) {
-        RequestHash written = hashes(first);
-        return hashes(retry).isOfSameRequest(RequestHash.stored(written.first(), "{}" + written.trailer()));
-    }
-
     @Test
     void O34_theSecondHashLeavesOutOnlyWhatJacksonIgnores() {
         assertThat(isSame(new Booking("tea", 1, 1), new Booking("tea", 2, 1))).isTrue();
@@ -355,384 +311,9 @@ class JsonTest {
         assertThat(isSame(whole, new Renamed("a", 2, List.of(new Booking("tea", 2, 2)))))
                 .isTrue();
         assertThat(isSame(whole, new Renamed("b", 1, whole.parts()))).isFalse();
-        assertThat(isSame(new Contact("a"), new Contact("a"))).isTrue();
-        assertThat(isSame(new Contact("a"), new Contact("b"))).isFalse();
         assertThat(isSame(account(1, "a", "1"), account(1, "b", "1"))).isFalse();
         assertThat(isSame(account(1, "a", "1"), account(1, "a", "2"))).isFalse();
         assertThat(isSame(new Token("1"), new Token("2"))).isFalse();
         assertThat(hashes(new Open(1)).trailer()).isEmpty();
-    }
-
-    public static class ParsedAmount {
-        private long amount;
-
-        @JsonIgnore
-        public long getAmount() {
-            return amount;
-        }
-
-        @JsonSetter("amount")
-        public void setAmountText(String text) {
-            amount = Long.parseLong(text);
-        }
-    }
-
-    public static class RenamedAmount {
-        @JsonProperty("amount")
-        private long cents;
-
-        @JsonIgnore
-        public long getCents() {
-            return cents;
-        }
-
-        @JsonIgnore
-        public BigDecimal getAmount() {
-            return BigDecimal.valueOf(cents, 2);
-        }
-    }
-
-    @Test
-    void O34_aValueCountsIfOnlyAnotherAccessorOfItsNameIsIgnored() {
-        for (Class<?> type : List.of(ParsedAmount.class, RenamedAmount.class)) {
-            Object small = Objects.requireNonNull(json.read("{\"amount\": \"10\"}", type));
-            Object large = Objects.requireNonNull(json.read("{\"amount\": \"9999\"}", type));
-            assertThat(isSame(small, large)).as(type.getSimpleName()).isFalse();
-        }
-    }
-
-    record Cents(@JsonIgnore long cents) {
-        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-        static Cents parse(String text) {
-            return new Cents(Long.parseLong(text));
-        }
-    }
-
-    @com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = Built.Builder.class)
-    @JsonDeserialize(builder = Built.Builder.class)
-    public record Built(String currency, @JsonIgnore long cents) {
-        public static class Builder {
-            private long cents;
-
-            public Builder withCents(long sent) {
-                cents = sent;
-                return this;
-            }
-
-            public Built build() {
-                return new Built("EUR", cents);
-            }
-        }
-    }
-
-    record Mapped(String currency, @JsonIgnore long cents) {
-        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-        static Mapped of(Map<String, Long> parts) {
-            return new Mapped("EUR", parts.getOrDefault("cents", 0L));
-        }
-    }
-
-    @Test
-    void O34_anIgnoredComponentCountsIfTheApplicationReadsTheJson() {
-        assertSentValueCounts(Cents.class, "\"N\"");
-        assertSentValueCounts(Built.class, "{\"cents\": N}");
-        assertSentValueCounts(Mapped.class, "{\"cents\": N}");
-    }
-
-    @com.fasterxml.jackson.databind.annotation.JsonDeserialize(builder = BuiltInPart.Builder.class)
-    @JsonDeserialize(builder = BuiltInPart.Builder.class)
-    public record BuiltInPart(String currency, @JsonIgnore long amount) {
-        @JsonIgnoreProperties("lines")
-        public static class Builder {
-            private long amount;
-
-            public Builder withAmount(long sent) {
-                amount = sent;
-                return this;
-            }
-
-            public Builder withLines(Map<Deposit, Long> lines) {
-                return withAmount(lines.size());
-            }
-
-            public BuiltInPart build() {
-                return new BuiltInPart("EUR", amount);
-            }
-        }
-    }
-
-    record Unreadable(Map<Deposit, Long> lines, @JsonIgnore String trace) {}
-
-    @Test
-    void O34_theMapperOfTheApplicationDecidesWhetherAClientCanSendAClass() {
-        assertThat(isSame(new BuiltInPart("EUR", 10), new BuiltInPart("EUR", 9999)))
-                .isFalse();
-        assertThat(isSame(new Unreadable(Map.of(), "a"), new Unreadable(Map.of(), "b")))
-                .isTrue();
-    }
-
-    public record Stamped(long amount, @JsonIgnore UUID trace) {
-        public Stamped(long amount) {
-            this(amount, UUID.randomUUID());
-        }
-
-        public Stamped(String amount) {
-            this(Long.parseLong(amount));
-        }
-    }
-
-    @Test
-    void O34_aShortConstructorDoesNotMakeAnIgnoredComponentCount() {
-        assertThat(isSame(new Stamped(1), new Stamped("1"))).isTrue();
-    }
-
-    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
-    record Typed(long amount, @JsonIgnore String trace) {}
-
-    @Test
-    void O34_aTypeIdDoesNotMakeAnIgnoredComponentCount() {
-        assertThat(isSame(new Typed(1, "a"), new Typed(1, "b"))).isTrue();
-        assertThat(isSame(new Typed(1, "a"), new Typed(2, "a"))).isFalse();
-    }
-
-    public static class NamedByConstant {
-        static final String AMOUNT = "amount";
-
-        @JsonIgnore
-        public long cents;
-
-        @JsonProperty(AMOUNT)
-        public void setAmount(long amount) {
-            cents = 100 * amount;
-        }
-    }
-
-    public static class Prefixed {
-        private String eMail = "";
-
-        @JsonIgnore
-        public long isAmount;
-
-        public String getEMail() {
-            return eMail;
-        }
-
-        public void setEMail(String eMail) {
-            this.eMail = eMail;
-        }
-
-        public void setAmount(long amount) {
-            isAmount = amount;
-        }
-    }
-
-    public static class BesideConstantOfSetter {
-        static final String AMOUNT = "amount";
-
-        public transient long cents;
-
-        @JsonProperty(AMOUNT)
-        public void setAMOUNT(long amount) {
-            cents = 100 * amount;
-        }
-    }
-
-    @Test
-    void O34_aFieldThatASetterFillsCountsDespiteSimilarNames() {
-        assertAmountCounts(NamedByConstant.class);
-        // With Jackson 3, the first hash lacks these fields, and must stay as it is in 0.6.0.
-        if (version == 2) {
-            assertAmountCounts(Prefixed.class);
-            assertAmountCounts(BesideConstantOfSetter.class);
-        }
-    }
-
-    public static class InCents {
-        public transient long cents;
-
-        public void setAmount(long amount) {
-            cents = 100 * amount;
-        }
-    }
-
-    public static class BesideFlag extends InCents {
-        public boolean isamount;
-    }
-
-    public static class BesideOtherCase extends InCents {
-        long aMount;
-    }
-
-    public static class BesideOtherSetter extends BesideOtherCase {
-        @JsonProperty("mount")
-        public void setAMount(long mount) {
-            aMount = mount;
-        }
-    }
-
-    @Test
-    void O34_aFieldWhoseNameIsOnlySimilarDoesNotStandForASetter() {
-        assertAmountCounts(BesideFlag.class);
-        // Jackson 3 joins aMount with the only setter, and Jackson 2 joins the two setters.
-        assertAmountCounts(version == 2 ? BesideOtherCase.class : BesideOtherSetter.class);
-    }
-
-    public record Constructed(String last, @JsonIgnore String number) {
-        public Constructed(String number) {
-            this("", number);
-        }
-    }
-
-    public record Converted(String last, @JsonIgnore String number) {
-        public static Converted valueOf(String text) {
-            return new Converted("", text);
-        }
-    }
-
-    public record Parsed(String last, @JsonIgnore String number) {
-        public static Parsed fromString(String text) {
-            return new Parsed("", text);
-        }
-    }
-
-    public record Numbered(String last, @JsonIgnore long number) {
-        public Numbered(long number) {
-            this("", number);
-        }
-    }
-
-    @Test
-    void O34_anIgnoredComponentCountsIfJacksonCreatesTheRecordFromAScalar() {
-        assertSentValueCounts(Constructed.class, "\"N\"");
-        assertSentValueCounts(Converted.class, "\"N\"");
-        assertSentValueCounts(Parsed.class, "\"N\"");
-        assertSentValueCounts(Numbered.class, "N");
-    }
-
-    /** For Jackson 2, this field makes all others count in the first hash. */
-    public static class WithMail {
-        private String eMail = "";
-
-        public String getEMail() {
-            return eMail;
-        }
-
-        public void setEMail(String eMail) {
-            this.eMail = eMail;
-        }
-    }
-
-    public static class MailAndRest extends WithMail {
-        @JsonIgnore
-        private final List<Object> rest = new ArrayList<>();
-
-        @JsonAnySetter
-        public void add(String name, Object value) {
-            rest.add(value);
-        }
-    }
-
-    public static class MailAndCreator extends WithMail {
-        @JsonIgnore
-        public long pin;
-
-        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-        static MailAndCreator of(Map<String, Long> whole) {
-            MailAndCreator created = new MailAndCreator();
-            created.pin = whole.getOrDefault("amount", 0L);
-            return created;
-        }
-    }
-
-    public static class MailAndTransient extends WithMail {
-        private transient String whole = "";
-        private String card = "";
-
-        public String getCard() {
-            return card + whole.length();
-        }
-
-        public void setCard(String number) {
-            whole = number;
-            card = "****";
-        }
-    }
-
-    @Test
-    void O34_theFieldsOfABeanCountAsInTheFirstHashIfAValueCanBypassItsSetters() {
-        json = Jackson2Json.withDefaults();
-        assertAmountCounts(MailAndRest.class);
-        assertAmountCounts(MailAndCreator.class);
-        assertSentValueCounts(MailAndTransient.class, "{\"card\": \"N\"}");
-    }
-
-    public record WithRest(
-            @JsonIgnore long amount, @JsonAnySetter Map<String, Object> rest) {}
-
-    public record WithSink(
-            @JsonIgnore long amount, @Nullable String note) {
-        @JsonAnySetter
-        public void drop(String name, Object value) {}
-    }
-
-    @Test
-    void O34_anIgnoredComponentCountsBesideAnAnySetter() {
-        assertAmountCounts(WithRest.class);
-        assertAmountCounts(WithSink.class);
-    }
-
-    public record Mixed(@JsonIgnore long amount) {
-        public static Mixed of(Map<String, Long> whole) {
-            return new Mixed(whole.getOrDefault("amount", 0L));
-        }
-    }
-
-    interface ReadsWhole {
-        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
-        static Mixed of(Map<String, Long> whole) {
-            return Mixed.of(whole);
-        }
-    }
-
-    @Test
-    void O34_anIgnoredComponentCountsIfAMixInMayFillIt() {
-        json = version == 2
-                ? new Jackson2Json(new ObjectMapper().addMixIn(Mixed.class, ReadsWhole.class))
-                : new Jackson3Json(JsonMapper.builder()
-                        .addMixIn(Mixed.class, ReadsWhole.class)
-                        .build());
-        assertAmountCounts(Mixed.class);
-    }
-
-    /** Its parsers and generators do not know their mapper. */
-    private static final class FactoryWithoutContext extends JsonFactory {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        public JsonParser createParser(ObjectReadContext dropped, String text) {
-            return super.createParser(ObjectReadContext.empty(), text);
-        }
-
-        @Override
-        public JsonGenerator createGenerator(ObjectWriteContext dropped, Writer out) {
-            return super.createGenerator(ObjectWriteContext.empty(), out);
-        }
-    }
-
-    @Test
-    void O34_anIgnoredComponentCountsIfTheMapperCannotBeAskedHowItReads() {
-        json = new Jackson3Json(JsonMapper.builder(new FactoryWithoutContext()).build());
-        assertThat(isSame(new Built("EUR", 10), new Built("EUR", 10))).isTrue();
-        assertThat(isSame(new Built("EUR", 10), new Built("EUR", 9999))).isFalse();
-    }
-
-    private void assertAmountCounts(Class<?> type) {
-        assertSentValueCounts(type, "{\"amount\": N}");
-    }
-
-    private void assertSentValueCounts(Class<?> type, String textWithN) {
-        Object small = Objects.requireNonNull(json.read(textWithN.replace("N", "10"), type));
-        Object large = Objects.requireNonNull(json.read(textWithN.replace("N", "9999"), type));
-        assertThat(isSame(small, large)).as(type.getSimpleName()).isFalse();
     }
 }
