@@ -7,8 +7,6 @@
 
 # A test is skipped if its program is not on the path.
 PATH=$PATH:/usr/sbin:$PWD/target/tools/bin
-# shellcheck disable=SC2034 # .ci/run and .ci/release pass it to their tests.
-java25=${JAVA25_HOME:-$(compgen -G '/usr/lib/jvm/*-25-*' | head -n 1)}
 
 work=$(mktemp -d) || exit 1
 : >"$work/times"

@@ -4,7 +4,6 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
-from unittest import mock
 
 import maven_skips
 
@@ -60,10 +59,6 @@ class StepsTest(unittest.TestCase):
                             "suite c 60 echo 'skip: c: there is no ldlm-server of the original'")
         self.assertEqual(0, status, output)
         self.assertEqual(0, ci("resume_from=b; suite a 60 false; suite b 60 true")[0])
-
-    def test_an_empty_java25_home_reaches_the_steps(self):
-        with mock.patch.dict("os.environ", JAVA25_HOME=""):
-            self.assertIn("\n[]\n", ci("""step one 60 sh -uc 'echo "[$JAVA25_HOME]"'""")[1])
 
     def test_the_last_lines_give_times_and_skips(self):
         status, output = ci("step one 60 echo 'skip: a: no tool'; step two 70 printf 'skip: a: no tool\\nskip: b: root\\n'")
@@ -137,10 +132,10 @@ class MavenSkipsTest(unittest.TestCase):
             reports.mkdir(parents=True)
             (reports / "TEST-a.xml").write_text("""<testsuite>
                 <testcase classname="p.ATest" name="passes"/>
-                <testcase classname="p.ATest" name="disabled"><skipped message="no JAVA25_HOME"/></testcase>
+                <testcase classname="p.ATest" name="disabled"><skipped message="no MYSQL_BIN"/></testcase>
                 <testcase classname="p.CTest" name="a"><skipped message="this backend has no SEMAPHORES"/></testcase>
                 <testcase classname="p.CTest" name="b"><skipped message="this backend cannot revoke"/></testcase>
                 <testcase classname="p.BTest" name=""><skipped>org.opentest4j.TestAbortedException: Assumption failed: no mysql
                     at p.BTest.start</skipped></testcase></testsuite>""")
-            self.assertEqual(["ATest.disabled: no JAVA25_HOME", "BTest: no mysql",
+            self.assertEqual(["ATest.disabled: no MYSQL_BIN", "BTest: no mysql",
                               "CTest: 2 tests of the contract do not apply to this backend"], list(maven_skips.skips(Path(root))))

@@ -12,18 +12,16 @@ markdown_extensions:
   - toc: {permalink: true}
   - pymdownx.highlight: {line_spans: __span} # site.css indents the rest of a wrapped line.
   - pymdownx.superfences
-# The page on upgrades links to this one for the few who need it.
-not_in_nav: |
-  upgrading-old.md
 nav:
   - Start:
       - Overview: index.md
       - Contents: contents.md
       - Concepts: concepts.md
+      - Install: install.md
       - Troubleshooting: troubleshooting.md
-      - Known issues: known-issues.md
   - Use:
       - Jobs: jobs.md
+      - Alerts: alerts.md
       - Pipelines: pipelines.md
       - Java: java.md
       - Spring Boot: spring.md
@@ -32,64 +30,28 @@ nav:
       - Django: django.md
       - Node: node.md
       - HTTP: http.md
-      - Other languages: languages.md
+      - Exactly once: exactly-once.md
       - Fencing: fencing.md
-      - Receipts: receipts.md
-      - Idempotent requests: idempotency.md
-      - Records: records.md
-      - Watches: watches.md
+      - Records and watches: records.md
       - PostgreSQL: postgresql.md
       - MySQL and MariaDB: mysql.md
       - DynamoDB: dynamodb.md
   - Operate:
-      - Install: install.md
       - Server: server.md
-      - Three hosts: three-hosts.md
-      - Kubernetes: kubernetes.md
       - Security: security.md
-      - Permissions: permissions.md
-      - Reverse proxy: proxy.md
       - Cluster: cluster.md
-      - Backup and recovery: recovery.md
+      - Kubernetes: kubernetes.md
       - Monitoring: monitoring.md
+      - Backup and recovery: recovery.md
       - Upgrade: upgrading.md
   - Reference:
-      - Command line:
-          - Commands: reference/commands.md
-          - Output and exit statuses: reference/command-details.md
-          - Jobs: reference/job-details.md
-          - Schedules: reference/job-schedules.md
-          - The process of a job: reference/job-process.md
-      - Libraries:
-          - Watches: reference/watch-details.md
-          - Java: reference/java-details.md
-          - Java builds: reference/java-builds.md
-          - Spring: reference/spring-details.md
-          - Python: reference/python-details.md
-          - Node: reference/node-details.md
-          - Fences: reference/fence-details.md
-          - PostgreSQL: reference/postgresql-details.md
-          - MySQL and MariaDB: reference/mysql-details.md
-          - DynamoDB: reference/dynamodb-details.md
-      - HTTP:
-          - HTTP routes: reference/routes.md
-          - HTTP details: reference/http-details.md
-          - curl and Go: reference/languages.md
-      - Server:
-          - Packages: reference/packages.md
-          - Helm chart: reference/chart.md
-          - Limits: reference/limits.md
-          - Data directory: reference/storage.md
-          - Cluster: reference/cluster-details.md
-          - TLS and passwords: reference/security-details.md
-          - Console and history: reference/console.md
-          - Metrics and health: reference/metrics.md
+      - Commands: reference/commands.md
+      - Rules of jobs: reference/jobs.md
+      - Output and exit statuses: reference/output.md
       - Configuration: reference/configuration.md
-      - Failures: reference/failures.md
-      - Messages: reference/messages.md
+      - Java builds: reference/java-builds.md
+      - HTTP routes: reference/routes.md
       - Performance: reference/performance.md
-      - Comparison: reference/comparison.md
-      - Compatibility: compatibility.md
       - Changelog: changelog.md
   - Migrate:
       - ShedLock: migration/shedlock.md
@@ -106,5 +68,5 @@ nav:
       - How a job starts: internals/jobs.md
       - Memory of a server: internals/memory.md
       - Changes to JRaft: internals/jraft.md
-      - Stored formats: reference/stored-formats.md
+      - Stored formats: internals/stored-formats.md
       - Decisions: decisions.md

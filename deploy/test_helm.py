@@ -91,6 +91,10 @@ class ValuesTest(HelmCase):
         others = {name: each for name, each in self.objects(ALL_VALUES).items() if not name.endswith("-upgrade-check")}
         self.assertEqual(self.objects(ALL_VALUES | {"skipUpgradeCheck": True}), others)
 
+    def test_a_mesh_learns_that_all_ports_have_tls(self) -> None:
+        services = [each for name, each in self.objects({}).items() if name.startswith("Service/")]
+        self.assertEqual({port.get("appProtocol") for each in services for port in each["spec"]["ports"]}, {"tls"})
+
     def test_the_claim_has_the_kind_that_kubernetes_would_add(self) -> None:
         [claim] = self.objects({})[SERVERS]["spec"]["volumeClaimTemplates"]
         self.assertEqual((claim["apiVersion"], claim["kind"]), ("v1", "PersistentVolumeClaim"))
@@ -177,9 +181,8 @@ class ValuesTest(HelmCase):
         self.assertEqual(self.objects({"image": "locks:1"}), expected)
 
     def test_the_chart_has_the_alert_rules(self):
-        rules = yaml.safe_load((ROOT / "deploy/monitoring/prometheus-alerts.yaml").read_bytes())
-        remedy = "run: cp deploy/monitoring/prometheus-alerts.yaml deploy/helm/files"
-        self.assertEqual(self.objects(ALL_VALUES)["PrometheusRule/claviger"]["spec"], rules, remedy)
+        rules = yaml.safe_load((ROOT / "deploy/helm/files/prometheus-alerts.yaml").read_bytes())
+        self.assertEqual(self.objects(ALL_VALUES)["PrometheusRule/claviger"]["spec"], rules)
 
     def test_it_works_as_a_subchart(self):
         self.chart = self.folder / "shop"

@@ -18,6 +18,7 @@ jobs:
         with:
           # The checks of compatibility build the earlier releases.
           fetch-depth: 0
+      - uses: ./.github/actions/languages
 
       - name: The name of the image, which must be in lower case
         run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
@@ -28,11 +29,7 @@ jobs:
           ! grep -nE 'OWNER|REPOSITORY_URL' SECURITY.md claviger-bom/pom.xml clients/python/README.md
 
       - name: Rehearse the release, and build and test the packages
-        run: |
-          echo "JAVA_HOME=$JAVA_HOME_17_X64" >>"$GITHUB_ENV"
-          echo "JAVA25_HOME=$JAVA_HOME_25_X64" >>"$GITHUB_ENV"
-          export JAVA_HOME=$JAVA_HOME_17_X64 JAVA25_HOME=$JAVA_HOME_25_X64
-          .ci/release
+        run: .ci/release
 
       - name: The same bytes when built again
         run: |
@@ -64,6 +61,7 @@ jobs:
     environment: github-pages
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/languages
       - run: deploy/site
       - uses: actions/upload-pages-artifact@v3
         with:

@@ -1,4 +1,4 @@
-# Runs the lanes of .ci/run side by side, and the README's test command on the newest JDK.
+# Runs the lanes of .ci/run side by side.
 # GitHub sets the variable CI, which adds all checks of Error Prone.
 name: test
 on:
@@ -14,26 +14,7 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  verify:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: actions/setup-java@v4
-        with:
-          distribution: temurin
-          java-version: 25
-          cache: maven
-      - run: mvn -B verify
-      - if: failure()
-        uses: actions/upload-artifact@v4
-        with:
-          name: reports-of-java-25
-          path: "**/target/surefire-reports"
-
-  # The script installs its programs from Debian, with JDK 17.
+  # The script installs its other programs from Debian.
   lane:
     runs-on: ubuntu-24.04
     strategy:
@@ -52,12 +33,10 @@ jobs:
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates curl git procps
       - uses: actions/checkout@v4
         with:
-          # The checks of compatibility build the earlier releases.
+          # The checks of compatibility and the crash tests build releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
+      - uses: ./.github/actions/languages
       - run: git config --global --add safe.directory '*' && .ci/run ${{ matrix.lane }}
       - if: failure()
         uses: actions/upload-artifact@v4

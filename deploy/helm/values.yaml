@@ -1,4 +1,4 @@
-# The values of the chart. An unknown value is refused. docs/reference/chart.md explains how to change a running release.
+# The values of the chart. An unknown value is refused. docs/kubernetes.md explains how to change a running release.
 # "The hook" is a short-lived pod that checks a cluster before an upgrade. It shares the servers' image, secret,
 # node selector, tolerations, priority, labels, annotations and security contexts.
 # As a subchart, the chart also accepts "enabled" and "global", of which it reads only global.imagePullSecrets.
@@ -6,7 +6,7 @@
 # 3, 5 or 7 servers form a cluster. It works while the majority of them runs. 1 is a server without a cluster.
 nodes: 3
 
-# To change the number of nodes, set this to the number that runs now. docs/reference/chart.md has the steps.
+# To change the number of nodes, set this to the number that runs now. docs/kubernetes.md has the steps.
 resizeFrom: 0
 
 # How long a pod that is told to stop goes on while the majority needs it.
@@ -15,7 +15,7 @@ stopWaitSeconds: 3600
 # Omits the hook that checks the nodes before an upgrade. Argo CD needs this for the first sync.
 skipUpgradeCheck: false
 
-# The whole name, such as registry.example.org/claviger:0.7.0, or its parts. The default tag is the chart's appVersion.
+# The whole name, such as registry.example.org/claviger:0.8.0, or its parts. The default tag is the chart's appVersion.
 # No image is published yet: docs/install.md says how to build it.
 image:
 #  repository: registry.example.org/claviger
@@ -29,7 +29,7 @@ imagePullSecrets: []
 # The name of the secret with the certificates and the password, which docs/kubernetes.md creates.
 secret: claviger
 
-# Identities and their roles, see docs/permissions.md: --set-file access=access.yaml, or the content of that file here.
+# Identities and their roles, see docs/security.md: --set-file access=access.yaml, or the content of that file here.
 # A change needs no restart. The password of the secret stays valid, because the chart's own checks use it.
 # Kubernetes can take a minute or two to deliver a change. Adding or removing the whole value restarts the pods.
 access:

@@ -1,5 +1,5 @@
 # Tests of the alert rules: promtool test rules prometheus-alerts-test.yaml
-rule_files: [prometheus-alerts.yaml]
+rule_files: [../helm/files/prometheus-alerts.yaml]
 evaluation_interval: 1m
 tests:
   - interval: 1m
@@ -206,6 +206,29 @@ tests:
               description: >-
                 The console shows which locks block them. `claviger why NAME` explains one lock.
                 A busy limit also raises this alert, which is harmless as long as its queue moves.
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_job_warning{name="export"}', values: "1x9 0x5"}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 6m
+        exp_samples: [{labels: 'ALERTS{alertname="ClavigerJobWarning", alertstate="firing", name="export", severity="warning"}', value: 1}]
+      - {expr: ALERTS, eval_time: 11m}
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_job_missed_runs{name="logs"}', values: "0x9 2x90"}
+      - {series: 'claviger_job_muted{name="logs"}', values: "0x100"}
+      # The first start after a pause, before the end of its mute.
+      - {series: 'claviger_job_missed_runs{name="paused"}', values: "0x9 2x90"}
+      - {series: 'claviger_job_muted{name="paused"}', values: "1x11 0x88"}
+      - {series: 'claviger_job_failed{name="logs"}', values: "0x100"}
+      - {series: 'claviger_job_failed{name="paused"}', values: "0x100"}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 30m
+        exp_samples: [{labels: 'ALERTS{alertname="ClavigerJobMissedRuns", alertstate="firing", name="logs", severity="warning"}', value: 1}]
+      - {expr: ALERTS, eval_time: 75m}
   - interval: 1m
     input_series:
       # A job for each quarter of an hour, whose second run fails too.

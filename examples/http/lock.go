@@ -1,4 +1,4 @@
-// Holds a lock through the HTTP API. See docs/reference/languages.md.
+// Holds a lock through the HTTP API. See docs/http.md.
 package main
 
 import (

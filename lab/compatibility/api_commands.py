@@ -1,51 +1,41 @@
 """Uses the commands of a distribution as scripts would, and returns what they can rely on."""
 from pathlib import Path
-from typing import Optional
 
 from api_facts import facts
 from place import QUICK_START, Place, Process, Result, require, until
 from releases import Release
 
-# The lines, by the first release that can run them. While they run, the lock "taken" is held with {token}.
-SCRIPT = {
-    "d9fb36b6": [
-        "kv put k v --json --ttl 1h", "kv get k --json", "kv get k", "kv list --json", "kv cas k 1 v", "kv get none",
-        "kv put k v --if-holding taken:1", "kv put k v --if-holding taken:{token}", "kv delete k",
-        "run free -- true", "run free -- false", "run free -- ./missing", "run --no-wait taken -- true",
-        "run --wait 100ms taken -- true", "run --capacity 3 --permits 2 slots -- true", "run --shared rw -- true",
-        "run one two -- printenv CLAVIGER_TOKEN CLAVIGER_LOCK CLAVIGER_KEY CLAVIGER_URL", "run --wait never x -- true",
-        "ls --json", "show taken --json", "why taken --json", "show free --json", "sessions --json", "status --json",
-        "history --json", "top --once", "unlock free --all"],
-    "cdc70433": [
-        "run --once v1 once -- printenv CLAVIGER_ATTEMPT CLAVIGER_ONCE_KEY", "run --once v1 once -- false",
-        "once ls --json", "once forget once v1", "once forget once v2", "run --one-of a,b pool -- printenv CLAVIGER_SLOT"],
-    "132aed82": [
-        "run --once-per @yearly --at-most 1h yearly -- true", "once check --json yearly", "once check --prometheus yearly",
-        "once check --within 1h none", "once forget yearly --all", "run --at-most 1s slow -- sleep 600",
-        "watch --json --until free free", "watch --until free --wait 100ms taken"],
-    "4e4e269e": [
-        "run --once-per @yearly;@monthly --tolerance 1h alert -- ./missing", "once check --json alert",
-        "once check --on-change false alert", "once check --on-change true --lock-prefix check/ alert",
-        "once mute alert --for 1h", "once check alert --json", "once mute alert --for 0", "once check alert",
-        "once mute none --for 1h", "once forget alert --all",
-        "run --once v1 again -- true", "run --once v1 --again again -- false", "once forget again v1"],
-    "208cfc90": [
-        "run --once v1 --keep 1h kept -- false", "once check --with-keys --json", "once ls --json kept",
-        "once forget --prefix kept --older-than 1h --yes", "once forget kept v1",
-        "acquire --lease 1h --handle handle steps", "acquire --lease 1h --handle handle steps-too",
-        "acquire --no-wait --lease 1h --handle refused steps", "renew --lease 2h --handle handle", "release --handle handle",
-        "renew --lease 1h --handle handle", "release --handle missing"],
-    "849939e0": [
-        "acquire --limit 2 --lease 1h --handle slot limited", "show limited --json", "run --limit 3 --no-wait limited -- true",
-        "run --limit 1 --no-wait limited -- true", "release --handle slot"],
-    "1a31e845": [
-        "run --once-per @yearly --outlast-outages --wait 1m --error-log errors reason -- sh -c uname>>errors;false",
-        "once ls --json reason", "once check --json reason", "once forget reason --all"]}
+# While these lines run, the lock "taken" is held with {token}.
+SCRIPT = [
+    "kv put k v --json --ttl 1h", "kv get k --json", "kv get k", "kv list --json", "kv cas k 1 v", "kv get none",
+    "kv put k v --if-holding taken:1", "kv put k v --if-holding taken:{token}", "kv delete k",
+    "run free -- true", "run free -- false", "run free -- ./missing", "run --no-wait taken -- true",
+    "run --wait 100ms taken -- true", "run --capacity 3 --permits 2 slots -- true", "run --shared rw -- true",
+    "run one two -- printenv CLAVIGER_TOKEN CLAVIGER_LOCK CLAVIGER_KEY CLAVIGER_URL", "run --wait never x -- true",
+    "ls --json", "show taken --json", "why taken --json", "show free --json", "sessions --json", "status --json",
+    "history --json", "top --once", "unlock free --all",
+    "run --once v1 once -- printenv CLAVIGER_ATTEMPT CLAVIGER_ONCE_KEY", "run --once v1 once -- false",
+    "once ls --json", "once forget once v1", "once forget once v2", "run --one-of a,b pool -- printenv CLAVIGER_SLOT",
+    "run --once-per @yearly --at-most 1h yearly -- true", "once check --json yearly", "once check --prometheus yearly",
+    "once check --within 1h none", "once forget yearly --all", "run --at-most 1s slow -- sleep 600",
+    "watch --json --until free free", "watch --until free --wait 100ms taken",
+    "run --once-per @yearly;@monthly --tolerance 1h alert -- ./missing", "once check --json alert",
+    "once check --on-change false alert", "once check --on-change true --lock-prefix check/ alert",
+    "once mute alert --for 1h", "once check alert --json", "once mute alert --for 0", "once check alert",
+    "once mute none --for 1h", "once forget alert --all",
+    "run --once v1 again -- true", "run --once v1 --again again -- false", "once forget again v1",
+    "run --once v1 --keep 1h kept -- false", "once check --with-keys --json", "once ls --json kept",
+    "once forget --prefix kept --older-than 1h --yes", "once forget kept v1",
+    "acquire --lease 1h --handle handle steps", "acquire --lease 1h --handle handle steps-too",
+    "acquire --no-wait --lease 1h --handle refused steps", "renew --lease 2h --handle handle", "release --handle handle",
+    "renew --lease 1h --handle handle", "release --handle missing",
+    "acquire --limit 2 --lease 1h --handle slot limited", "show limited --json", "run --limit 3 --no-wait limited -- true",
+    "run --limit 1 --no-wait limited -- true", "release --handle slot",
+    "run --once-per @yearly --outlast-outages --wait 1m --error-log errors reason -- sh -c uname>>errors;false",
+    "once ls --json reason", "once check --json reason", "once forget reason --all",
+    "run --once-per @yearly --keep-output output -- false", "once log --json output", "once check --with-hosts --json output",
+    "once check --on-change - output", "once forget output --all"]
 LAST = "unlock taken --all"
-
-
-def script(release: Optional[Release] = None) -> list[str]:
-    return [line for commit, lines in SCRIPT.items() if not release or release.includes(commit) for line in lines]
 
 
 def java_options(place: Place, dist: Path, may_write: bool = False) -> str:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 
 from place import Json
+from user_docs import UserDocs
 
 
 def fields(value: Json, path: str = "") -> set[str]:
@@ -22,6 +23,13 @@ def facts(title: str, status: int, text: str) -> set[str]:
     except ValueError:
         shape = set()
     return {f"{title}: {fact}" for fact in {f"status {status}"} | shape}
+
+
+def is_shown(fact: str, docs: UserDocs) -> bool:
+    """Returns whether the docs contain the route of a fact, and its field, header or metric."""
+    route = re.match(r"[A-Z]+ (/[^\s,:?]*)", fact)
+    name = re.search(r"(?:^metric |: header |: (?:field|\w+ in) \S*\.)([\w-]+)(?:\[])*$", fact)
+    return all(docs.has(each[1]) for each in (route, name) if each)
 
 
 def lost(title: str, before: set[str], after: set[str]) -> Iterator[str]:

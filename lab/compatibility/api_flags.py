@@ -3,10 +3,10 @@ import functools
 import re
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Optional
 
 from place import QUICK_START, Failure, Place, Result, require
 from releases import Release
+from user_docs import UserDocs
 
 # How a server prints its settings with their defaults, and how it reads that file.
 SETTINGS = [(["claviger", "serve"], "--print-config", "--config"),
@@ -15,13 +15,13 @@ SETTINGS = [(["claviger", "serve"], "--print-config", "--config"),
 
 @functools.cache
 def ask(place: Place, dist: Path, program: str, *words: str) -> Result:
-    """Runs a command that only prints. The answers of the new programs serve for all releases."""
+    """Runs a command that only prints."""
     if program == "claviger":
         return place.attempt_quickly(dist, *words)
     return place.attempt(dist / "bin" / program, *words, java=" ".join(QUICK_START))
 
 
-def help_page(place: Place, dist: Path, command: list[str]) -> Optional[str]:
+def help_page(place: Place, dist: Path, command: list[str]) -> str | None:
     if not (dist / "bin" / command[0]).exists():
         return None
     status, out, err = ask(place, dist, *command, "--help-all" if command[0] == "claviger" else "--help")
@@ -30,9 +30,9 @@ def help_page(place: Place, dist: Path, command: list[str]) -> Optional[str]:
 
 
 def flags(page: str) -> set[str]:
-    """Returns the flags with which the lines of a page begin."""
+    """Returns the flags with which the lines of a page begin. A line that is indented deeply continues a description."""
     flag = r"--?[A-Za-z][\w-]*(?:[ =][^\s,]+)?"
-    lists = re.findall(rf"^\s+({flag}(?:, +{flag})*)", page, re.M)
+    lists = re.findall(rf"^[ \t]{{1,12}}({flag}(?:, +{flag})*)", page, re.M)
     return {name for each in lists for name in re.findall(r"(?:^|, +)(--?[\w-]+)", each)}
 
 
@@ -57,7 +57,7 @@ def accepted(place: Place, dist: Path, command: list[str], flag: str, page: str)
     return status == 2 and not refused and ("--no-such-flag" in err or flag in err)
 
 
-def compare_flags(place: Place, old: Path, new: Path) -> Iterator[str]:
+def compare_flags(place: Place, old: Path, new: Path, docs: UserDocs) -> Iterator[str]:
     commands, count = [[program.name] for program in sorted(old.glob("bin/*"))], 0
     for command in commands:
         before, after = help_page(place, old, command), help_page(place, new, command)
@@ -65,21 +65,24 @@ def compare_flags(place: Place, old: Path, new: Path) -> Iterator[str]:
             raise Failure(f"the release has no help for {' '.join(command)}")
         if command[0] == "claviger":
             commands += [[*command, name] for name in subcommands(before)]
+        if not docs.has(" ".join(command)):
+            continue
         if after is None:
             yield f"{' '.join(command)} is gone"
             continue
-        count += len(flags(before))
-        for flag in sorted(flags(before) - flags(after)):
+        shown = set(filter(docs.has, flags(before)))
+        count += len(shown)
+        for flag in sorted(shown - flags(after)):
             if not accepted(place, new, command, flag, after):
                 yield f"{' '.join(command)} {flag} is gone"
-    print(f"      flags: compared {count} flags of {len(commands)} commands")
+    print(f"      compared {count} flags of {len(commands)} commands")
 
 
 def settings(text: str) -> dict[str, str]:
     return {key: value.strip("'\"") for key, value in re.findall(r"^([\w-]+): *(.*)$", text, re.M)}
 
 
-def compare_settings(place: Place, old: Path, new: Path) -> Iterator[str]:
+def compare_settings(place: Place, old: Path, new: Path, docs: UserDocs) -> Iterator[str]:
     for (program, *words), prints, reads in SETTINGS:
         title = " ".join([program, *words])
         config, file = ask(place, old, program, *words, prints).expect(0, title), f"{old.parents[2].name}.yaml"
@@ -90,11 +93,11 @@ def compare_settings(place: Place, old: Path, new: Path) -> Iterator[str]:
             yield f"{title} refuses the settings of the release: {err.strip()[:200]}"
         defaults = settings(ask(place, new, program, *words, prints).out)
         for key, value in settings(config).items():
-            if defaults.get(key) != value:
+            if docs.has(key) and defaults.get(key) != value:
                 yield f"the default of {key} in {title} was {value}, and is {defaults.get(key)}"
-        print(f"      flags: compared {len(settings(config))} settings of {title}")
+        print(f"      compared {len(settings(config))} settings of {title}")
 
 
 def breaks(place: Place, release: Release) -> Iterator[str]:
     for compare in compare_flags, compare_settings:
-        yield from compare(place, release.dist, place.dist)
+        yield from compare(place, release.dist, place.dist, release.docs)

@@ -6,7 +6,7 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from api_facts import facts
 from place import PATIENCE, Json, Place
@@ -40,7 +40,7 @@ class Browser:
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
                                                   urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
 
-    def __call__(self, method: str, path: str, headers: Optional[dict[str, str]] = None, **body: Json) -> Answer:
+    def __call__(self, method: str, path: str, headers: dict[str, str] | None = None, **body: Json) -> Answer:
         request = urllib.request.Request(self.address + path, json.dumps(body).encode() if body else None, headers or {},
                                          method=method)
         try:
@@ -80,7 +80,7 @@ def use_requests(place: Place) -> set[str]:
     holder, waiter, reader = (f"requests/{name:-<16}" for name in ("holder", "waiter", "reader"))
     record = "record?key=http"
 
-    def call(title: str, method: str, path: str, headers: Optional[dict[str, str]] = None, **body: Json) -> Answer:
+    def call(title: str, method: str, path: str, headers: dict[str, str] | None = None, **body: Json) -> Answer:
         answer = browser(method, f"/api/v1/{path}", {"Content-Type": "application/json", **(headers or {})}, **body)
         found.update(answer.facts(f"{method} /api/v1/{re.split('[/?]', path)[0]}, {title}"))
         return answer
@@ -120,7 +120,7 @@ def use_changes(place: Place) -> set[str]:
     return found
 
 
-def use_since_4e4e269e(place: Place) -> set[str]:
+def use_muted_job(place: Place) -> set[str]:
     """Reads a muted job that could not start, and watches its records. The OpenAPI document omits the fields of a job."""
     browser, prefix, now = Browser(place), ".claviger/once/http/", int(time.time() * 1000)
     later = now + 3_600_000
@@ -135,13 +135,13 @@ def use_since_4e4e269e(place: Place) -> set[str]:
             | {f"{title}, has values: result {['value' in record for record in minimal.field('snapshot')]}"})
 
 
-def use_since_208cfc90(place: Place) -> set[str]:
-    """Reads a job that has a tolerance. `use_sessions` calls the new route."""
+def use_tolerance(place: Place) -> set[str]:
+    """Reads a job that has a tolerance."""
     place.claviger("run", "--url", place.url(), "--once-per", "day", "--tolerance", "2h", "tolerant", "--", "true")
     return Browser(place)("GET", "/api/v1/job-states?name=tolerant").facts("GET /api/v1/job-states, a job with a tolerance")
 
 
-def use_since_849939e0(place: Place) -> set[str]:
+def use_unlock(place: Place) -> set[str]:
     """Frees a lock at once, although its holder has not released it."""
     browser = Browser(place)
 
@@ -153,7 +153,7 @@ def use_since_849939e0(place: Place) -> set[str]:
     return found | request("next").facts("PUT /api/v1/requests, after unlock with now")
 
 
-def use_since_1a31e845(place: Place) -> set[str]:
+def use_limit_and_reason(place: Place) -> set[str]:
     """Fills a limit, and reads the reason of a failed run."""
     browser, found = Browser(place), set[str]()
     for holder in "first", "second", "third":
@@ -168,12 +168,8 @@ def use_since_1a31e845(place: Place) -> set[str]:
 
 
 def use(place: Place) -> set[str]:
-    routes = description(place)["paths"]
-    found = use_sessions(place, routes) | (use_requests(place) if "/api/v1/record" in routes else set())
-    found |= use_changes(place) if "/api/v1/changes" in routes else set()
-    found |= use_since_4e4e269e(place) if "return=minimal" in json.dumps(routes) else set()
-    found |= use_since_208cfc90(place) if "/api/v1/record-warnings" in routes else set()
-    found |= use_since_849939e0(place) if '"now"' in json.dumps(routes.get("/api/v1/unlock")) else set()
-    found |= use_since_1a31e845(place) if "failed_unwatched" in json.dumps(routes) else set()
+    found = use_sessions(place, description(place)["paths"])
+    for part in use_requests, use_changes, use_muted_job, use_tolerance, use_unlock, use_limit_and_reason:
+        found |= part(place)
     metrics = Browser(place)("GET", "/metrics").text
     return found | {f"metric {name}" for name in re.findall(r"^# TYPE (claviger_\S+)", metrics, re.M)}

@@ -1,4 +1,4 @@
-"""Compares the Java API with japicmp."""
+"""Compares the Java API with japicmp, and reports the changes of what the user docs show."""
 import re
 import zipfile
 from collections.abc import Iterator
@@ -8,9 +8,13 @@ from xml.etree import ElementTree
 import maven
 from place import ROOT, SHORT_RUN, Place, jdk, require, version
 from releases import Release
+from shown_java import CONSTRUCTOR, ShownJava, parse_member
+from user_docs import UserDocs
 
 # japicmp calls this a break, but compiled implementations and callers of the method still link.
 HARMLESS = {"METHOD_ABSTRACT_NOW_DEFAULT"}
+# These changes break only a class that implements or extends the type.
+OF_HEIRS = re.compile(r"method (added to interface|now abstract|abstract added.*|now final)|class now (final|not extendable)")
 
 
 def jar(module: Path) -> Path:
@@ -36,8 +40,8 @@ def in_javadoc(checkout: Path, element: str) -> list[str]:
 
 
 def for_users(release: Path) -> re.Pattern[str]:
-    """Returns a pattern for the names of a release's API. Only the release itself can declare a class internal."""
-    public = in_javadoc(release, "sourceFileIncludes") + in_javadoc(ROOT, "sourceFileIncludes")
+    """Returns a pattern for the classes in a release's Javadoc. Others can have the same simple names."""
+    public = in_javadoc(release, "sourceFileIncludes")
     internal = in_javadoc(release, "sourceFileExcludes")
     return re.compile(rf"(?!({'|'.join(internal)})$)({'|'.join(public)})")
 
@@ -90,10 +94,22 @@ def reachable(place: Place, files: list[Path], names: list[str]) -> list[str]:
     return [name for name in names if "$" not in name or name.partition("$")[0] not in hidden]
 
 
-def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str], pattern: re.Pattern[str]) -> Iterator[str]:
+def noticed(shown: ShownJava, owner: str, element: ElementTree.Element) -> list[str]:
+    """Returns the changes of a shown class, or of a part of it, that break a program which follows the docs."""
+    if element.tag in ("method", "constructor", "field"):
+        name = CONSTRUCTOR if element.tag == "constructor" else element.get("name", "")
+        is_used = shown.has_member(owner, name, [str(each.get("type")).rstrip("[].") for each in element.findall("parameters/*")])
+    else:
+        is_used = not shown.is_internal(element.get("fullyQualifiedName") or element.get("superclassOld", ""))
+    return [change for change in incompatible(element) if (shown.is_implemented(owner) if OF_HEIRS.fullmatch(change) else is_used)]
+
+
+def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str], pattern: re.Pattern[str], docs: UserDocs) -> Iterator[str]:
     report, others = place.folder / "japicmp.xml", ":".join(classpath) or "."
     # The other classes matter only as supertypes, which are on the class paths.
-    wanted = reachable(place, old, [name for name in classes(old) if pattern.fullmatch(name)])
+    api = reachable(place, old, [name for name in classes(old) if pattern.fullmatch(name) or name in docs.text])
+    shown = ShownJava(docs, javap(place, old, "-protected", *api))
+    wanted = sorted(shown.types)
     # A class is missing only if the new jars use a library that the release did not.
     place.run(jdk("java"), *SHORT_RUN, "-cp", maven.class_path(place, "japicmp"), "japicmp.JApiCmp",
               "--xml-file", report, "-a", "protected", "--include", ";".join(wanted),
@@ -105,11 +121,11 @@ def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str]
     require(types, "japicmp has found no class of the API")
     for each in types:
         name = each.get("fullyQualifiedName", "")
-        if changes := incompatible(each):
+        if changes := noticed(shown, name, each):
             yield f"{name}: {', '.join(changes)}"
         if each.get("changeStatus") != "REMOVED":
             for member in [*each.findall("superclass"), *each.findall("*/*")]:
-                changes = incompatible(member)
+                changes = noticed(shown, name, member)
                 optional = changes == ["method abstract added to class"] and has_default(place, new, name, member.get("name", ""))
                 if changes and not optional:
                     yield f"{name}: {describe(member)}: {', '.join(changes)}"
@@ -117,11 +133,12 @@ def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str]
     before, after = declarations(place, old, names), declarations(place, new, names)
     require(before, "javap has found no member of the API")
     for key, was in before.items():
-        if after.get(key, was) != was:
+        declared = parse_member(key[0], was)
+        if after.get(key, was) != was and shown.has_member(key[0], declared.name, declared.parameters):
             yield f"{key[0]}: {was} is now {after[key]}"
-    print(f"      java: compared {len(types)} types")
+    print(f"      compared {len(types)} types")
 
 
 def breaks(place: Place, release: Release) -> Iterator[str]:
     old = release.checkout
-    return compare(place, jars(old), jars(ROOT), libraries(old), for_users(old))
+    return compare(place, jars(old), jars(ROOT), libraries(old), for_users(old), release.docs)

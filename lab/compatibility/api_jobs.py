@@ -4,14 +4,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import api_commands
+import missed_runs
 from place import Place
 from releases import Release
 
 
 def breaks(place: Place, release: Release, url: str) -> Iterator[str]:
     """One client fails, the other takes over, and the first must find that success. So must the new check."""
-    if not release.includes("cdc70433"):
-        return
     for name, first, second in ("old-first", release.dist, place.dist), ("new-first", place.dist, release.dist):
         results = [api_commands.attempt(place, dist, url, "run", "--once-per", "month", name, "--",
                                         "sh", "-c", "echo $CLAVIGER_ATTEMPT; [ $CLAVIGER_ATTEMPT = 2 ]")
@@ -21,10 +20,22 @@ def breaks(place: Place, release: Release, url: str) -> Iterator[str]:
         listed = api_commands.attempt(place, release.dist, url, "once", "ls", "--json", name).expect(0, "once ls")
         if [run["state"] for run in json.loads(listed)["runs"]] != ["succeeded"]:
             yield f"the old client lists the shared job {name} as {listed}"
-        status, out, _ = place.attempt_quickly(place.dist, "once", "check", "--url", url)
+        status, out, _ = place.attempt_quickly(place.dist, "once", "check", "--url", url, name)
         if status != 0 or name not in out:
             yield f"the check of the shared job {name} says: {out}"
     yield from starts_and_mutes(place, release, url)
+    yield from gaps(place, release, url)
+
+
+def gaps(place: Place, release: Release, url: str) -> Iterator[str]:
+    """The old client takes the record of a gap for no run, and removes it with its job."""
+    missed_runs.write(place, url, "gap")
+    [job] = json.loads(api_commands.attempt(place, release.dist, url, "once", "check", "--json", "gap").expect(0, "once check"))["jobs"]
+    runs = json.loads(api_commands.attempt(place, release.dist, url, "once", "ls", "--json", "gap").expect(0, "once ls"))["runs"]
+    api_commands.attempt(place, release.dist, url, "once", "forget", "gap", "--all").expect(0, "once forget")
+    left = place.attempt_quickly(place.dist, "kv", "list", "--url", url, ".claviger/once/gap/").out
+    if (job["state"], len(runs)) != ("ok", 1) or "once/gap/" in left:
+        yield f"with a gap, the old client finds {job} and {runs}, and leaves {left}"
 
 
 def starts_and_mutes(place: Place, release: Release, url: str) -> Iterator[str]:

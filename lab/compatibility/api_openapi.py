@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from place import Json
+from user_docs import UserDocs
 
 METHODS = "get", "head", "put", "post", "patch", "delete"
 LOWER = "minimum", "exclusiveMinimum", "minLength", "minItems"
@@ -107,10 +108,19 @@ def answer_breaks(old: Part, new: Part) -> Iterator[str]:
         yield f"no longer has the value {constant}"
 
 
-def compare(old_document: Json, new_document: Json) -> Iterator[str]:
+def is_shown(at: Location, docs: UserDocs) -> bool:
+    """Returns whether the docs contain the route, and each parameter, header and field on the way to a location."""
+    names = [step.split()[-1] for step in at[1:] if " " in step]
+    return all(map(docs.has, [at[0].split()[1].partition("/{")[0], *names]))
+
+
+def compare(old_document: Json, new_document: Json, docs: UserDocs) -> Iterator[str]:
     old, new = Description(old_document).parts, Description(new_document).parts
     for at in sorted(old.keys() | new.keys()):
         if len(at) > 1 and (at[:-1] not in old or at[:-1] not in new):
+            continue
+        is_demanded = at[1:2] == ("request",) and at in new and new[at].required  # That breaks the programs that do not know it.
+        if not is_shown(at[:-1] if is_demanded else at, docs):
             continue
         if at not in new:
             changes = ["is gone"]

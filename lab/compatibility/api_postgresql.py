@@ -5,6 +5,7 @@ from pathlib import Path
 import api_commands
 import client
 import database
+import django_data
 from api_facts import lost
 from database import Database
 from place import Failure, Place, until
@@ -48,15 +49,26 @@ def use_java(place: Place, dist: Path, server: Database) -> set[str]:
 
 def use(place: Place, release: Release, server: Database) -> set[str]:
     # Each job needs a JVM, so the Java client takes the plain locks.
-    lines = [line for line in api_commands.script(release) if not line.startswith("run") or "--once" in line or "--one-of" in line]
+    lines = [line for line in api_commands.SCRIPT if not line.startswith("run") or "--once" in line or "--one-of" in line]
     lines = [line for line in lines if "--handle" not in line]  # Only a server holds a lock without a process.
     return (api_commands.use(place, release.dist, url(server, "ops"), lines) | use_java(place, release.dist, server)
             | set(server.psql("--tuples-only", "--no-align", "--command", COLUMNS).splitlines()))
 
 
+def python_breaks(place: Place, release: Release, server: Database) -> Iterator[str]:
+    """The release's app for Django installs its schema and writes. After the upgrade, it takes locks and reads."""
+    server.psql("--command", "DROP SCHEMA claviger CASCADE")
+    for command in "migrate", "write":
+        django_data.project(place, server, command, release.checkout)
+    server.install_schema()
+    try:
+        django_data.project(place, server, "hold", release.checkout)
+        django_data.check(place, server, django_data.READ, release.checkout)
+    except Failure as failure:
+        yield f"old Python package, upgraded schema: {failure}"
+
+
 def breaks(place: Place, release: Release) -> Iterator[str]:
-    if not release.includes("cdc70433"):
-        return
     with database.started(place) as server:
         server.psql("--command", "CREATE ROLE app LOGIN; CREATE ROLE ops LOGIN")
         server.install_schema(*RIGHTS, dist=release.dist)
@@ -77,4 +89,5 @@ def breaks(place: Place, release: Release) -> Iterator[str]:
             yield f"{title}: {failure}"
             place.kill_helpers()
         place.kill_all()
-    print(f"      postgresql: compared {len(before)} facts of the client and the schema")
+        yield from python_breaks(place, release, server)
+    print(f"      compared {len(before)} facts of the client and the schema")

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from place import ROOT, Place, require
 from releases import Release
+from user_docs import UserDocs
 
 GRIFFE = "griffelib==2.4.1"
 SOURCES = "clients/python/src"
@@ -19,21 +20,19 @@ def interpreter() -> Path:
     return venv / "bin/python"
 
 
-def compare(place: Place, old: Path, new: Path) -> Iterator[str]:
+def compare(place: Place, old: Path, new: Path, docs: UserDocs) -> Iterator[str]:
     """Compares the packages in two directories."""
-    *found, count = place.run(interpreter(), "-B", ROOT / "lab/compatibility/python_signatures.py", old, new).splitlines()
+    (words := place.folder / "python-words").write_text("\n".join(docs.words("python")), "utf-8")
+    *found, count = place.run(interpreter(), "-B", ROOT / "lab/compatibility/python_signatures.py", old, new, words).splitlines()
     require(int(count), "griffe has found no member of the API")
     yield from found
-    print(f"      python: compared {count} classes, functions and attributes")
+    print(f"      compared {count} classes, functions and attributes")
 
 
 def use(place: Place, checkout: Path, url: str) -> set[str]:
-    """Returns what a program gets from the package of a checkout, if there is one."""
-    if not (checkout / SOURCES).exists():
-        return set()
+    """Returns what a program gets from the package of a checkout."""
     return set(place.run(sys.executable, "-B", ROOT / "lab/compatibility/python_program.py", checkout / SOURCES, url).splitlines())
 
 
 def breaks(place: Place, release: Release) -> Iterator[str]:
-    if release.includes("cdc70433"):
-        yield from compare(place, release.checkout / SOURCES, ROOT / SOURCES)
+    return compare(place, release.checkout / SOURCES, ROOT / SOURCES, release.docs)

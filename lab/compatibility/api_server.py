@@ -1,17 +1,17 @@
 """Compares what programs get from the server of a release with what they get from the new one."""
-import functools
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import api_alerts
 import api_commands
 import api_http
 import api_jobs
 import api_node
 import api_openapi
 import api_python
-from api_facts import lost
+from api_facts import is_shown, lost
 from place import ROOT, Failure, Json, Place, Process, distribution_in
 from releases import Release
 
@@ -27,10 +27,10 @@ def server(place: Place, dist: Path) -> Iterator[Process]:
         shutil.rmtree(place.folder / "data", ignore_errors=True)
 
 
-def use_clients(place: Place, checkout: Path, lines: list[str]) -> set[str]:
+def use_clients(place: Place, checkout: Path) -> set[str]:
     """Uses the commands and the packages for Python and Node of a checkout."""
     dist = distribution_in(checkout)
-    found = api_commands.use(place, dist, place.url(), lines)
+    found = api_commands.use(place, dist, place.url(), api_commands.SCRIPT)
     for program, *words in (["tcpnetlock_do", "--host", "127.0.0.1", "--port", str(place.port + 6), "--", "true"],
                             ["ldlm-lock", "-s", "socket", "list"]):
         result = place.attempt(dist / "bin" / program, *words, java=api_commands.java_options(place, dist))
@@ -39,14 +39,12 @@ def use_clients(place: Place, checkout: Path, lines: list[str]) -> set[str]:
     return found | api_python.use(place, checkout, address) | api_node.use(place, checkout, address)
 
 
-@functools.cache
 def use_new(place: Place) -> set[str]:
-    """Returns the facts of the new server with the new clients. They serve for all releases."""
+    """Returns the facts of the new server with the new clients."""
     with server(place, place.dist):
-        return use_clients(place, ROOT, api_commands.script()) | api_http.use(place)
+        return use_clients(place, ROOT) | api_http.use(place)
 
 
-@functools.cache
 def description(place: Place, dist: Path) -> Json:
     with server(place, dist):
         return api_http.description(place)
@@ -54,14 +52,13 @@ def description(place: Place, dist: Path) -> Json:
 
 def openapi_breaks(place: Place, release: Release) -> Iterator[str]:
     old = description(place, release.dist)
-    yield from api_openapi.compare(old, description(place, place.dist))
-    print(f"      openapi: compared {len(api_openapi.Description(old).parts)} facts")
+    yield from api_openapi.compare(old, description(place, place.dist), release.docs)
+    print(f"      compared {len(api_openapi.Description(old).parts)} facts")
 
 
 def breaks(place: Place, release: Release) -> Iterator[str]:
-    lines = api_commands.script(release)
     with server(place, release.dist) as old:
-        clients, http = use_clients(place, release.checkout, lines), api_http.use(place)
+        clients, http = use_clients(place, release.checkout), api_http.use(place)
         yield from (f"old server: {text}" for text in api_jobs.breaks(place, release, place.url()))
         job = api_commands.Job(place, release, place.url())
         place.stop(old)
@@ -71,12 +68,13 @@ def breaks(place: Place, release: Release) -> Iterator[str]:
         except Failure as failure:
             yield f"an upgrade while a job holds a lock: {failure}"
     try:
-        yield from lost("new clients, new server", clients | http, use_new(place))
+        yield from lost("new clients, new server", {fact for fact in clients | http if is_shown(fact, release.docs)}, use_new(place))
     except Failure as failure:
         yield f"new clients, new server: {failure}"
     try:
         with server(place, place.dist):
-            yield from lost("old clients, new server", clients, use_clients(place, release.checkout, lines))
+            yield from lost("old clients, new server", clients, use_clients(place, release.checkout))
+            yield from api_alerts.breaks(place, release, place.url())
     except Failure as failure:
         yield f"old clients, new server: {failure}"
-    print(f"      server: compared {len(clients)} facts of clients, and {len(http)} of HTTP calls and metrics")
+    print(f"      compared {len(clients)} facts of clients, and {len(http)} of HTTP calls and metrics")

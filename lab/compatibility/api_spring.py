@@ -1,5 +1,6 @@
 """Compares the properties of the Spring Boot starter, by the metadata that its build generates."""
 import json
+import re
 import zipfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,7 +13,8 @@ from releases import Release
 def properties(checkout: Path) -> dict[str, Json]:
     with zipfile.ZipFile(jar(checkout / "claviger-spring-boot-starter")) as archive:
         metadata = json.loads(archive.read("META-INF/spring-configuration-metadata.json"))
-    return {each["name"]: each for each in metadata["properties"]}
+    # A file of properties does not notice if a type moves to another package.
+    return {each["name"]: {**each, "type": re.sub(r"\w+[.$]", "", each.get("type", ""))} for each in metadata["properties"]}
 
 
 def compare(before: dict[str, Json], after: dict[str, Json]) -> Iterator[str]:
@@ -26,7 +28,8 @@ def compare(before: dict[str, Json], after: dict[str, Json]) -> Iterator[str]:
 
 
 def breaks(_: Place, release: Release) -> Iterator[str]:
-    before = properties(release.checkout)
+    # A page can show a property as YAML, or without its prefix.
+    before = {name: each for name, each in properties(release.checkout).items() if release.docs.has(name.rpartition(".")[2])}
     require(before, "the starter of the release has no properties")
     yield from compare(before, properties(ROOT))
-    print(f"      spring: compared {len(before)} properties")
+    print(f"      compared {len(before)} properties")

@@ -1,4 +1,4 @@
-"""Notices when a fixture or a released program is changed or deleted, which would hide a break."""
+"""Notices when a fixture is changed or deleted, which would hide a break."""
 import hashlib
 from pathlib import Path
 
@@ -26,4 +26,4 @@ def verify(folder: Path) -> None:
         require(name in recorded, f"{name} is not in {LIST}. See 'A new release' in lab/compatibility/README.md")
         require(found.get(name) == recorded[name],
                 f"{name} was {'changed' if name in found else 'deleted'}. Restore it: the files of a release never "
-                "change. Data that does not open needs a migration, and a program that fails needs the old behaviour")
+                "change. Data that does not open needs a migration")

@@ -4,7 +4,6 @@ import queue
 import subprocess
 import threading
 from pathlib import Path
-from typing import Optional
 
 from place import PATIENCE, Json, Place, Process, require
 
@@ -12,7 +11,7 @@ from place import PATIENCE, Json, Place, Process, require
 class Client:
     """A process of FixtureClient.java. Calling this object sends it one call, and returns the words of the answer."""
 
-    def __init__(self, place: Place, process: Optional[Process] = None) -> None:
+    def __init__(self, place: Place, process: Process | None = None) -> None:
         self.process = process or place.start(*place.java(place.dist, "FixtureClient"), stdin=subprocess.PIPE,
                                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         assert self.process.stdin and self.process.stdout
@@ -66,6 +65,6 @@ class Client:
 _client_in = functools.cache(Client)
 
 
-def shared(place: Place, dist: Optional[Path] = None) -> Client:
+def shared(place: Place, dist: Path | None = None) -> Client:
     """Returns a client whose process serves many connections, one after another. Close each of them."""
     return _client_in(place, place.helper(dist or place.dist, "FixtureClient"))

@@ -2,7 +2,6 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Optional
 
 from place import ROOT, Place
 
@@ -11,15 +10,15 @@ class Database:
     def __init__(self, place: Place, folder: Path, jdbc_url: str) -> None:
         self.place, self.folder, self.jdbc_url = place, folder, jdbc_url
         self.url = f"{jdbc_url}&connect-timeout=60s"
+        self.port = (folder / "port").read_text().strip()
 
     def _run(self, program: str, *options: object) -> str:
-        port = (self.folder / "port").read_text().strip()
-        return self.place.run(self.folder / "bin" / program, "-h", "127.0.0.1", "-p", port, "-U", "test", "-d", "postgres", *options)
+        return self.place.run(self.folder / "bin" / program, "-h", "127.0.0.1", "-p", self.port, "-U", "test", "-d", "postgres", *options)
 
     def psql(self, *options: object) -> str:
         return self._run("psql", "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", *options)
 
-    def install_schema(self, *options: str, dist: Optional[Path] = None) -> None:
+    def install_schema(self, *options: str, dist: Path | None = None) -> None:
         """Installs or upgrades the schema, as a user does."""
         script = self.place.folder / "schema.sql"
         printed = self.place.attempt_quickly(dist or self.place.dist, "schema", *options)

@@ -1,8 +1,9 @@
-"""Writes and checks the records that only `claviger once check` reads: starts, mutes and reported jobs."""
+"""Writes and checks the records that only `claviger once check` reads: starts, gaps, mutes and reported jobs."""
 import json
 
 import client
 import jobs
+import missed_runs
 from content import name
 from place import Json, Place, require
 
@@ -67,6 +68,7 @@ def write(place: Place, url: str, expected: Json) -> None:
     names = {purpose: name(purpose) for purpose in ("unstarted", "unstarted-key", "idle", "blocked", "reported", "muted")}
     write_starts(place, url, names)
     write_reports(place, url, names)
+    expected["missed_runs"] = {"job": name("missed"), "gaps": missed_runs.write(place, url, name("missed"))}
     states = jobs.states(place, url, list(names.values()))
     for purpose, field in ("unstarted", "schedule"), ("idle", "idle_starts"), ("blocked", "due"), ("muted", "muted_until"):
         require(states[names[purpose]][field], f"the job {names[purpose]} has no {field}")

@@ -26,6 +26,10 @@ class MariaDb:
         lines = self.run("mariadb-dump", "--hex-blob", "--skip-comments", "--skip-extended-insert", "shop").split("\n")
         return "\n".join(line for line in lines if "enable the sandbox mode" not in line)
 
+    def skip_pause(self) -> None:
+        """A restored dump would pause for its longest session, although no holder of a fixture is left."""
+        self.sql("UPDATE claviger_control SET paused_until = TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))")
+
     def postpone(self, seconds: int) -> None:
         """Moves all expiries, which go by the wall clock. In format 1, those of a lock count from its first eight bytes."""
         micros = seconds * 1_000_000

@@ -1,28 +1,12 @@
-// usage: node-program.mjs SOURCES FOLDER URL
-// A program for the Node package of 132aed82, with the later calls of each release. It compiles the package in SOURCES
-// into FOLDER, unless that is done, uses it with a server, and prints what each call gives.
-// Add calls, but never adapt one to a later package.
+// usage: node-program.mjs PACKAGE URL
+// Uses the built package in the folder PACKAGE with a server, and prints what each call gives. It must run with the package
+// of the last release and with that of this build.
 import { once } from 'node:events';
-import fs from 'node:fs';
 import { createRequire } from 'node:module';
-import path from 'node:path';
 
-const require = createRequire(import.meta.url);
-const [sources, folder, url] = process.argv.slice(2);
+const [folder, url] = process.argv.slice(2);
+const claviger = createRequire(import.meta.url)(folder);
 const LONG_MS = 600_000;
-
-function compile() {
-  const ts = require('../../clients/node/node_modules/typescript');
-  const options = { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.CommonJS, esModuleInterop: true };
-  for (const file of ts.sys.readDirectory(sources, ['.ts'])) {
-    const target = path.join(folder, path.relative(sources, file).replace(/ts$/, 'js'));
-    fs.mkdirSync(path.dirname(target), { recursive: true });
-    fs.writeFileSync(target, ts.transpile(fs.readFileSync(file, 'utf8'), options));
-  }
-}
-
-if (!fs.existsSync(folder)) compile();
-const claviger = require(path.join(folder, 'index.js'));
 
 async function show(title, call) {
   let result;
@@ -81,7 +65,7 @@ async function records({ records: store }) {
 }
 
 async function jobs(client) {
-  const now = Date.now();
+  const now = new Date().setMilliseconds(0);
   const all = {
     'a key': client.once('node/job', 'v1'),
     'a period': client.oncePer('node/nightly', 'month'),
@@ -102,9 +86,8 @@ async function watches(client) {
   await Promise.all([ofRecords.return(), ofLock.return()]);
 }
 
-async function since4e4e269e(client) {
+async function watchStates(client) {
   const watch = client.watch('node/current');
-  if (!('isCurrent' in watch)) return;
   const next = async () => (await watch.next()).value;
   await show('a new watch', async () => [watch.isCurrent, (await next()).holders, watch.isCurrent, watch.isPartial]);
   await client.withLock('node/current', () => {}, { actor: 'a' });
@@ -112,37 +95,28 @@ async function since4e4e269e(client) {
   await client.records.put('node/current', '1', { ttlMs: LONG_MS });
   const [record] = JSON.parse(JSON.stringify((await client.records.watch('node/current').next()).value.records));
   await show('a record as JSON', () => [record.valueBase64, typeof record.version, record.timeLeftMs > 0]);
-  const now = Date.now();
+  const now = new Date().setMilliseconds(0);
   const job = client.onceAt('node/tolerant', new Date(now), new Date(now + 86_400_000), { toleranceMs: 7_200_000 });
   await show('plain data as a result', async () => (await job.run(() => ({ rows: 1 }))).text);
   const states = await (await fetch(`${url}/api/v1/job-states?name=node/tolerant`)).json();
   await show('a tolerance', () => states.jobs[0].tolerance_seconds);
 }
 
-/** No member shows whether a package has an option. */
-function mentions(option) {
-  const files = fs.readdirSync(folder, { recursive: true }).filter(file => file.endsWith('.js'));
-  return files.some(file => fs.readFileSync(path.join(folder, file), 'utf8').includes(option));
-}
-
-async function since208cfc90(client) {
-  if (!mentions('keepMs')) return;
+async function expiringRuns(client) {
   const job = client.once('node/kept', 'v1', { keepMs: LONG_MS });
   await show('a run that expires', async () => [(await job.run(() => {})).ran, (await job.run(() => {})).ran]);
   const [record] = (await client.records.watch('.claviger/once/node/kept/v1').next()).value.records;
   await show('its time to keep', () => record.timeLeftMs > 0 && record.timeLeftMs <= LONG_MS);
 }
 
-async function since849939e0(client) {
-  if (!mentions('option limit')) return;
+async function limits(client) {
   const take = () => client.tryAcquire('node/limit', { limit: 2 });
   const leases = [await take(), await take(), await take()];
   await show('a limit', () => leases.map(Boolean));
   for (const lease of leases) await lease?.release();
 }
 
-async function since1a31e845(client) {
-  if (!mentions('recordErrorMessages')) return;
+async function failures(client) {
   const failing = client.once('node/reason', 'v1', { recordErrorMessages: true });
   await show('a failure', () => failing.run(() => BigInt('many')).catch(error => error.name));
   const { jobs: listed } = await (await fetch(`${url}/api/v1/jobs?q=node/reason`)).json();
@@ -176,6 +150,6 @@ async function variables() {
 
 await variables();
 const connected = claviger.connect(url, { label: 'node', connectTimeoutMs: 60_000 });
-for (const use of [locks, loss, records, jobs, watches, since4e4e269e, since208cfc90, since849939e0, since1a31e845])
+for (const use of [locks, loss, records, jobs, watches, watchStates, expiringRuns, limits, failures])
   await use(connected);
 await connected.close();

@@ -13,7 +13,7 @@ import urllib.request
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, NamedTuple, Optional, TypeVar
+from typing import Any, NamedTuple, TypeVar
 from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -51,7 +51,7 @@ def require(condition: object, message: str) -> None:
         raise Failure(message)
 
 
-def until(condition: Callable[[], Optional[T]], what: str, pause: float = 0.05) -> T:
+def until(condition: Callable[[], T | None], what: str, pause: float = 0.05) -> T:
     end = time.monotonic() + PATIENCE
     while not (result := condition()):
         require(time.monotonic() < end, f"waited {PATIENCE} s for {what}")
@@ -105,7 +105,7 @@ class Place:
                         AWS_CONFIG_FILE=os.devnull)
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 
-    def __enter__(self) -> "Place":
+    def __enter__(self) -> Place:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -197,9 +197,9 @@ class Place:
         """Returns the output of the newest server with this number."""
         return (self.folder / f"server-{node}.log").read_text("utf-8", "replace")
 
-    def start_server(self, dist: Path, *options: object, node: int = 0, java: str = "") -> Process:
+    def start_server(self, dist: Path, *options: object, node: int = 0, java: str = "", text_port: int = 0) -> Process:
         with (self.folder / f"server-{node}.log").open("w") as log:
-            server = self.start(dist / "bin/claviger", "serve", "--text-port", self.port + 6 + node, *options,
+            server = self.start(dist / "bin/claviger", "serve", "--text-port", text_port or self.port + 6 + node, *options,
                                 stdout=log, stderr=log, java=f"-Xmx512m {' '.join(SHORT_RUN)} {java}")
         until(lambda: "ready" in self.log(node).splitlines() or server.poll() is not None, "the server")
         require(server.poll() is None, f"the server does not start: {self.log(node).strip()[-300:]}")
@@ -219,7 +219,7 @@ class Place:
 
     def leader(self, url: str, followers: int) -> str:
         """Waits until a node leads and so many follow. Returns the name of the leader."""
-        def look() -> Optional[str]:
+        def look() -> str | None:
             status = self.attempt_quickly(self.dist, "cluster", "status", "--url", url)
             rows = [line.split() for line in status.out.splitlines()]
             leaders = [row[0] for row in rows if row[2:3] == ["leads"]]

@@ -5,7 +5,6 @@ from pathlib import Path
 import api_java
 import api_node
 import maven
-import releases
 from place import ROOT, SHORT_RUN, Place, jdk
 
 MODULES = "core", "client", "micrometer", "spring-boot-starter"
@@ -14,7 +13,7 @@ SPRING, WITH_JDBC, WITH_JPA = "spring", "jdbc", "spring,jpa"
 SPRING_OPTIONS = ("-Dspring.main.banner-mode=off", "-Dlogging.console.enabled=false", "-Dlogging.file.name=log",
                   "-Dspring.backgroundpreinitializer.ignore=true")
 ERROR_PRONE = ("-Werror", "-XDcompilePolicy=simple", "--should-stop=ifError=FLOW", "-XDaddTypeAnnotationsToSymbol=true",
-               "-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF")
+               "-Xplugin:ErrorProne -Xep:FutureReturnValueIgnored:OFF -Xep:ReferenceEquality:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:InlineFormatString:OFF")
 
 
 def mentions(source: Path, *words: str) -> bool:
@@ -26,6 +25,12 @@ def class_path(place: Place, checkout: Path, profiles: str, sources: list[Path])
     return ":".join([*(str(api_java.jar(checkout / f"claviger-{each}")) for each in modules), maven.class_path(place, profiles)])
 
 
+def starter_class_path(place: Place, checkout: Path, boot: str) -> str:
+    """Returns the jars of an application with receipts, on version 3 or 4 of Spring Boot."""
+    ours = [str(api_java.jar(checkout / f"claviger-{each}")) for each in ("core", "client", "fence", "spring-boot-starter")]
+    return ":".join([*ours, maven.class_path(place, f"boot{boot}", ROOT / "lab/traffic/pom.xml")])
+
+
 def javac(place: Place, libraries: str, classes: Path, sources: list[Path]) -> None:
     """Compiles with Error Prone."""
     exports = [line.replace(" ", "=") for line in (ROOT / ".mvn/jvm.config").read_text().splitlines() if line.startswith("--add-")]
@@ -33,20 +38,16 @@ def javac(place: Place, libraries: str, classes: Path, sources: list[Path]) -> N
               *ERROR_PRONE, "-processorpath", maven.class_path(place, "error-prone"), "-cp", libraries, "-d", classes, *sources)
 
 
-def compile_java(place: Place, commit: str, sources: list[Path]) -> None:
-    """Compiles with the jars of the programs' own release, as their users did."""
-    javac(place, class_path(place, releases.built(commit).checkout, WITH_JPA, sources), place.folder / commit / "classes", sources)
+def compile_java(place: Place, checkout: Path, sources: list[Path]) -> None:
+    javac(place, class_path(place, checkout, WITH_JPA, sources), place.folder / "programs/classes", sources)
 
 
-def install_node_package(place: Place, checkout: Path, folder: Path = Path()) -> None:
-    """Installs the package for the programs in a folder of the place."""
-    api_node.install_typescript()
-    place.run(ROOT / "clients/node/node_modules/.bin/esbuild", checkout / api_node.ENTRY, "--bundle", "--platform=node",
-              "--target=node20.5", "--keep-names", f"--outfile={folder}/node_modules/claviger/index.js")
+def install_node_package(place: Place, checkout: Path) -> None:
+    api_node.build(place, checkout, place.folder / "node_modules/claviger")
 
 
 def command(place: Place, checkout: Path, source: Path) -> list[str]:
-    """Returns the command for a program whose directory is RELEASE/NAME in the place."""
+    """Returns the command for a program whose directory is programs/NAME in the place."""
     if source.suffix != ".java":
         return [*{".py": [sys.executable, "-Bu"], ".mjs": ["node"], ".sh": ["sh"]}[source.suffix], source.name]
     profiles = WITH_JPA if mentions(source, "jakarta.persistence") else WITH_JDBC if mentions(source, "jdbc:h2:") else SPRING

@@ -1,11 +1,10 @@
 """usage: python_program.py DIRECTORY URL
 
-A program for the Python package of cdc70433, with the later calls of each release. It uses the package in
-DIRECTORY with a server, and prints what each call gives. Add calls, but never adapt one to a later package."""
+Uses the package in DIRECTORY with a server, and prints what each call gives. It must run with the package of the last
+release and with that of this build."""
 import asyncio
 import contextlib
 import datetime
-import inspect
 import json
 import os
 import pickle
@@ -14,7 +13,7 @@ import threading
 import time
 import urllib.request
 from collections.abc import Callable
-from typing import Any, Optional
+from typing import Any
 
 sys.path.insert(0, sys.argv[1])
 import claviger  # type: ignore[import-not-found]
@@ -84,16 +83,14 @@ def jobs(client: Any) -> None:
     show("a job without attempts", lambda: failing.run(lambda _: None))
 
 
-def since_132aed82(client: Any) -> None:
-    if not hasattr(client, "pool"):
-        return
+def pools_and_watches(client: Any) -> None:
     lock = client.lock("python/standard")
     with lock:
         show("the calls of threading.Lock", lambda: (lock.locked(), client.lock(lock.name).acquire(blocking=False)))
     show("a decorator", client.lock("python/decorated", at_most=600).skip_if_taken(lambda: "ran"))
     with client.pool("python/pool", ["a"]) as lease:
         show("a pool", lambda: (lease.item, client.pool("python/pool", ["a"]).try_acquire()))
-    now = datetime.datetime.now(datetime.timezone.utc)
+    now = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
     job = client.once_at("python/scheduled", now, now + datetime.timedelta(hours=1))
     show("a schedule", lambda: ([job.run(lambda _: None).ran for _ in range(2)], job.forget()))
     of_records, of_lock = client.records.watch("python/watched"), client.watch("python/watched")
@@ -104,12 +101,10 @@ def since_132aed82(client: Any) -> None:
     show("a list", lambda: [record.key for record in client.records.list("python/watched")])
 
 
-def since_4e4e269e(client: Any) -> None:
-    if not hasattr(client, "close_async"):
-        return
+def templates_and_lazy_clients(client: Any) -> None:
     templated = client.lock("python/account/{number}", template=True)(lambda number: client.lock("python/account/7").locked())
     show("a template", lambda: (templated(7), templated(8)))
-    now = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0)
+    now = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
     job = pickle.loads(pickle.dumps(client.once_at("python/tolerant", now, now + datetime.timedelta(days=1), tolerance=7200)))
     show("a pickled job", lambda: job.run(lambda _: None).ran)
     show("a tolerance", lambda: administer("GET", "job-states?name=python/tolerant")["jobs"][0]["tolerance_seconds"])
@@ -126,24 +121,18 @@ def since_4e4e269e(client: Any) -> None:
     show("a closed client", lazy.lock("python/closed").try_acquire)
 
 
-def since_208cfc90(client: Any) -> None:
-    if "keep" not in inspect.signature(client.once).parameters:
-        return
+def expiring_runs(client: Any) -> None:
     job = client.once("python/kept", "v1", keep=datetime.timedelta(hours=1))
     show("a run that expires", lambda: [job.run(lambda _: None).ran for _ in range(2)])
     [record] = next(client.records.watch(".claviger/once/python/kept/v1")).records
     show("its time to keep", lambda: 0 < record.time_left <= 3600)
 
 
-def since_849939e0(client: Any) -> None:
-    if "limit" not in inspect.signature(client.lock).parameters:
-        return
+def limits(client: Any) -> None:
     show("a limit", lambda: [client.lock("python/limit", limit=2).try_acquire() is not None for _ in range(3)])
 
 
-def since_1a31e845(client: Any) -> None:
-    if "record_error_messages" not in inspect.signature(client.once).parameters:
-        return
+def failures(client: Any) -> None:
     with contextlib.suppress(ValueError):
         client.once("python/reason", "v1", record_error_messages=True).run(lambda _: int("many"))
     show("the message of a failure", lambda: "many" in administer("GET", "jobs?q=python/reason")["jobs"][0]["runs"][0]["reason"])
@@ -153,7 +142,7 @@ def since_1a31e845(client: Any) -> None:
 
 def variables() -> None:
     """`connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it."""
-    def connect(name: str, value: str, url: Optional[str]) -> str:
+    def connect(name: str, value: str, url: str | None) -> str:
         os.environ[name] = value
         try:
             claviger.connect(url).close()
@@ -185,6 +174,6 @@ async def coroutines(client: Any) -> object:
 
 variables()
 with claviger.connect(sys.argv[2], label="python", connect_timeout=PATIENCE) as connected:
-    for use in locks, loss, records, jobs, since_132aed82, since_4e4e269e, since_208cfc90, since_849939e0, since_1a31e845:
+    for use in locks, loss, records, jobs, pools_and_watches, templates_and_lazy_clients, expiring_runs, limits, failures:
         use(connected)
     show("coroutines", lambda: asyncio.run(coroutines(connected)))

@@ -1,6 +1,8 @@
-"""usage: python_signatures.py OLD NEW
+"""usage: python_signatures.py OLD NEW WORDS
 
-Prints a line for each break between the packages `claviger` in two directories, and then the number of old members.
+Prints a line for each break between the packages `claviger` in two directories, and then the number of compared members.
+The file WORDS has the words in the code of the old docs. It compares the members with these names, if the docs name their
+class or reach it through another such member.
 
 griffe compares the source. It takes a default for its text, and ignores `async` and a replaced base class. So these three
 come from the imported package."""
@@ -11,6 +13,7 @@ import inspect
 import re
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import griffe  # type: ignore[import-not-found]
@@ -35,6 +38,14 @@ def members(source: Any, running: Any, path: str) -> Iterator[tuple[str, Any, An
                 yield from members(member, found, f"{path}.{name}")
 
 
+def annotated(member: Any) -> set[str]:
+    if member.is_function:
+        annotations = [member.returns, *(parameter.annotation for parameter in member.parameters)]
+    else:
+        annotations = member.bases if member.is_class else [member.annotation, member.value] if member.is_attribute else []
+    return set(re.findall(r"\w+", " ".join(map(str, annotations))))
+
+
 def text_of(default: object) -> str:
     return str(int(default)) if isinstance(default, float) and default.is_integer() else re.sub(r" at 0x\w+", "", repr(default))
 
@@ -47,11 +58,13 @@ class Package:
             del sys.modules[name]
         sys.path.insert(0, directory)
         self.paths: set[str] = set()
+        self.types: dict[str, set[str]] = {}  # the words in the annotations of each member
         self.exports: set[str] = set()
         self.traits: set[tuple[str, str]] = set()
         self.values: set[str] = set()  # Programs create exceptions and data classes. They get all other objects from calls.
         for path, member, running in members(self.source, importlib.import_module(PACKAGE), PACKAGE):
             self.paths.add(path)
+            self.types[path] = annotated(member)
             if member.parent.is_module and member.name in [*FIXTURES, *(member.parent.exports or [])]:
                 self.exports.add(path)
             if member.is_class and inspect.isclass(running):
@@ -73,7 +86,23 @@ class Package:
             self.traits.add((path, "a coroutine function" if awaited else "a plain function"))
 
 
-def matters(change: Any, old: Package) -> bool:
+def shown_paths(package: Package, words: set[str]) -> set[str]:
+    shown, reached = {PACKAGE}, set[str]()
+
+    def is_shown(path: str) -> bool:
+        owner, _, name = path.rpartition(".")
+        return owner in shown and (name in words or name.startswith("__") or (path in package.exports and name in reached))
+
+    while more := set(filter(is_shown, package.paths - shown)):
+        shown |= more
+        reached.update(*(package.types[path] for path in more))
+    return shown
+
+
+def matters(change: Any, old: Package, words: set[str]) -> bool:
+    is_removed = change.kind is griffe.BreakageKind.PARAMETER_REMOVED
+    if is_removed and change.old_value.kind is griffe.ParameterKind.keyword_only and change.old_value.name not in words:
+        return False
     if change.obj.name == "__init__" and change.obj.parent.name in old.values:
         return True
     # Python calls the special methods itself, so the names of their parameters are free.
@@ -90,14 +119,16 @@ def describe(change: Any) -> str:
     return text
 
 
-def main(old: Package, new: Package) -> None:
-    found = {describe(change) for change in griffe.find_breaking_changes(old.source, new.source) if matters(change, old)}
+def main(old: Package, new: Package, words: set[str]) -> None:
+    found = {describe(change) for change in griffe.find_breaking_changes(old.source, new.source) if matters(change, old, words)}
     found |= {f"{path}: is no longer {trait}" for path, trait in old.traits - new.traits if path in new.paths}
     # For griffe, a name that has only left __all__ is no break.
     named = {text.partition(":")[0] for text in found}
     found |= {f"{path}: is no longer exported" for path in old.exports - new.exports if path not in named}
-    print(*sorted(found), len(old.paths), sep="\n")
+    shown = shown_paths(old, words)
+    hidden = old.paths - shown
+    print(*sorted(text for text in found if re.split(r"[(:]", text)[0] not in hidden), len(shown) - 1, sep="\n")
 
 
 if __name__ == "__main__":
-    main(Package(sys.argv[1]), Package(sys.argv[2]))
+    main(Package(sys.argv[1]), Package(sys.argv[2]), set(Path(sys.argv[3]).read_text("utf-8").split()))

@@ -14,7 +14,8 @@ def checkout(place: Place) -> Path:
 
 def table(place: Place, database: str) -> str:
     """Returns the SQL that users copy from the guide."""
-    guide = (checkout(place) / "docs/receipts.md").read_text("utf-8")
+    pages = [checkout(place) / "docs" / page for page in ("exactly-once.md", "receipts.md")]  # The second is that of 0.7.0 and before.
+    guide = next(page for page in pages if page.exists()).read_text("utf-8")
     return str(re.findall(rf"^On {database}.*?```sql\n(.*?)```", guide, re.S | re.M)[0])
 
 

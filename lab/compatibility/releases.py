@@ -1,8 +1,9 @@
-"""The releases whose programs must keep working."""
+"""The releases, and their builds."""
 import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
+import user_docs
 from place import ROOT, distribution_in, require
 
 COMMITS = (ROOT / "lab/compatibility/releases.txt").read_text().split()  # The oldest is the first.
@@ -16,9 +17,9 @@ class Release(NamedTuple):
     def dist(self) -> Path:
         return distribution_in(self.checkout)
 
-    def includes(self, commit: str) -> bool:
-        """Returns whether this release has what came with another one."""
-        return COMMITS.index(self.commit) >= COMMITS.index(commit)
+    @property
+    def docs(self) -> user_docs.UserDocs:
+        return user_docs.of(self.checkout)
 
 
 def built(commit: str) -> Release:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import api_node
 from place import ROOT
+from user_docs import UserDocs
 
 
 class NodeApiTest(unittest.TestCase):
@@ -13,12 +14,13 @@ class NodeApiTest(unittest.TestCase):
         if not shutil.which("npm"):
             self.skipTest("there is no npm")
         entry = ROOT / api_node.ENTRY
+        docs = UserDocs({"README.md": "`connect withLock actor oncePer once forget run ran records list number Holder`"})
         with tempfile.TemporaryDirectory() as folder:
             api = Path(shutil.copytree(entry.parent, f"{folder}/src"), "api.ts")
             for old, new in changes.items():
                 self.assertIn(old, api.read_text("utf-8"))
                 api.write_text(api.read_text("utf-8").replace(old, new), "utf-8")
-            return "\n".join(api_node.compare(entry, api.with_name(entry.name)))
+            return "\n".join(api_node.compare(entry, api.with_name(entry.name), docs))
 
     def test_additions_are_no_break(self):
         self.assertEqual("", self.breaks({

@@ -15,6 +15,7 @@ import api_spring
 import checksums
 import releases
 from place import ROOT, Failure, Place, distribution, jdk
+from user_docs import UserDocs
 
 # The name of a class, its source before and after, and a word of the break, or None.
 JAVA = [
@@ -82,6 +83,10 @@ OPENAPI = [
 ]
 
 
+def showing(*words):
+    return UserDocs({"README.md": " ".join(f"`{word}`" for word in words)})
+
+
 def write_package(place, title, column):
     """Each side has a module of another name, because the package may move its code."""
     package, names = place.folder / title / "claviger", [row[0] for row in PYTHON]
@@ -105,9 +110,11 @@ def compile_jar(place, title, column):
 
 class ApiTest(unittest.TestCase):
     def test_java(self):
+        names = [row[0].rpartition(".")[2] for row in JAVA]
+        docs = showing("a", "B", "Y", *(f"new {name}() {{" for name in names))
         with Place(distribution()) as place:
             found = list(api_java.compare(place, compile_jar(place, "old", 1), compile_jar(place, "new", 2), [],
-                                          api_java.for_users(ROOT)))
+                                          api_java.for_users(ROOT), docs))
         for name, _, _, word in JAVA:
             with self.subTest(name):
                 lines = "\n".join(line for line in found if line.startswith((f"io.claviger.{name}:", f"io.claviger.{name}$", f"io.claviger.{name}Base$")))
@@ -118,7 +125,8 @@ class ApiTest(unittest.TestCase):
 
     def test_python(self):
         with Place(distribution()) as place:
-            found = list(api_python.compare(place, write_package(place, "old", 1), write_package(place, "new", 2)))
+            found = list(api_python.compare(place, write_package(place, "old", 1), write_package(place, "new", 2),
+                                            showing("a", "b", *(row[0] for row in PYTHON))))
         for name, _, _, word in PYTHON:
             with self.subTest(name):
                 lines = "\n".join(line for line in found if line.startswith(f"claviger.{name}"))
@@ -133,7 +141,7 @@ class ApiTest(unittest.TestCase):
             module = Path(shutil.copytree(sources, place.folder / "new"), "claviger/testing.py")
             text = module.read_text("utf-8").replace('"MemoryServer"', "", 1).replace("claviger_client =", "client =")
             module.write_text(text, "utf-8")
-            found = list(api_python.compare(place, sources, module.parents[1]))
+            found = list(api_python.compare(place, sources, module.parents[1], showing("testing", "MemoryServer", "claviger_client")))
         self.assertEqual([f"claviger.testing.{name}: is no longer exported" for name in ("MemoryServer", "claviger_client")], found)
 
     def test_openapi(self):
@@ -141,11 +149,12 @@ class ApiTest(unittest.TestCase):
         old, common = (json.loads((folder / name).read_text()) for name in ("requests-openapi.json", "openapi.json"))
         for kind, components in common["components"].items():
             old["components"][kind] = {**components, **old["components"].get(kind, {})}
+        docs = UserDocs({"README.md": json.dumps(old)})
         for number, (change, words) in enumerate(OPENAPI):
             with self.subTest(words or number):
                 new = copy.deepcopy(old)
                 change(new["components"]["schemas"])
-                lines = "\n".join(api_openapi.compare(old, new))
+                lines = "\n".join(api_openapi.compare(old, new, docs))
                 if words:
                     self.assertIn(words, lines)
                 else:
@@ -156,7 +165,10 @@ class ApiTest(unittest.TestCase):
         record["parameters"] = []
         self.assertEqual(["DELETE /api/v1/record is gone", "GET /api/v1/record answer 200 header ETag is gone",
                           "GET /api/v1/record request query parameter key is gone", "PUT /api/v1/record answer 412 is gone",
-                          "PUT /api/v1/record request query parameter key is gone"], list(api_openapi.compare(old, new)))
+                          "PUT /api/v1/record request query parameter key is gone"], list(api_openapi.compare(old, new, docs)))
+        self.assertEqual(["DELETE /api/v1/record is gone", "PUT /api/v1/record answer 412 is gone"],
+                         list(api_openapi.compare(old, new, showing("/api/v1/record"))))
+        self.assertEqual([], list(api_openapi.compare(old, new, showing("key"))))
 
     def test_a_flag_outside_the_help_counts_only_if_it_works(self):
         with Place(distribution()) as place:
@@ -169,6 +181,9 @@ class ApiTest(unittest.TestCase):
             # The help lists them in groups.
             commands = api_flags.subcommands(api_flags.help_page(place, place.dist, ["claviger"]))
             self.assertLessEqual({"run", "ls", "serve", "completion"}, set(commands))
+
+    def test_a_description_that_names_a_flag_does_not_list_it(self):
+        self.assertEqual({"--with-hosts"}, api_flags.flags("  --with-hosts   report a host that, with\n" + 17 * " " + "--keep-output, fails"))
 
     def test_spring(self):
         before = {"a": {"type": "T", "defaultValue": 1}, "b": {"type": "T"}, "c": {"type": "T"}}

@@ -1,4 +1,4 @@
-"""Shows that check-programs notices each way in which a program can fail."""
+"""Shows that the check notices each way in which a program can fail, and each edit of it."""
 import os
 import tempfile
 import threading
@@ -6,8 +6,8 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-import programs
-import releases
+import kept_programs as programs
+from releases import Release
 
 
 def judge(script):
@@ -30,8 +30,21 @@ class ProgramsTest(unittest.TestCase):
         with mock.patch.object(programs, "TIMEOUT_SECONDS", 0):
             self.assertIn("it has not ended within 0 s", judge("sleep 3600"))
 
-    def test_each_release_since_0_2_0_has_programs(self):
-        self.assertEqual(set(releases.COMMITS[releases.COMMITS.index("132aed82"):]), {each.commit for each in programs.verified()})
+    def test_each_edit_since_the_release_is_a_difference(self):
+        def write(checkout, source, expected):
+            (folder := checkout / "lab/compatibility/programs/cli-save").mkdir(parents=True, exist_ok=True)
+            (folder / "save.sh").write_text(source)
+            (folder / programs.EXPECTED).write_text(expected)
+            return programs.Program(folder / "save.sh")
 
-    def test_only_programs_of_0_2_0_get_a_setting(self):
-        self.assertLessEqual(set(programs.PAST_EXCEPTIONS), {each.name for each in programs.ALL if each.commit == "132aed82"})
+        with tempfile.TemporaryDirectory() as temporary:
+            release = Release("", Path(temporary, "release"))
+
+            def changes(source, expected):
+                return list(programs.changes_of(write(Path(temporary), source, expected), release))
+
+            self.assertEqual([], changes("a new program", "saved\n"))
+            write(release.checkout, "save", "saved\nclosed\n")
+            self.assertEqual([], changes("save", "saved\nclosed\n"))
+            self.assertEqual(["cli-save no longer prints: saved", "cli-save now prints: lost"], changes("save", "lost\nclosed\n"))
+            self.assertEqual(["cli-save has another source"], changes("save --now", "saved\nclosed\n"))

@@ -1,16 +1,9 @@
 """Checks the oldest and the current AWS SDK, one that is too old, mixed versions, and that an application's own clients start."""
 
-import re
-
-from support import ROOT
 from versions import bom, dependency, library, resolve_class_paths
-from workspace import JAVA, Workspace, check, pom_value
+from workspace import JAVA, OLDEST, Workspace, check, pom_value
 
 TOO_OLD = "2.25.70"
-
-
-def oldest_sdk() -> str:
-    return str(re.findall(r"AWS SDK for Java (2\.\d+) and newer", (ROOT / "docs/compatibility.md").read_text())[0])
 
 
 def application(sdk: str) -> str:
@@ -19,11 +12,11 @@ def application(sdk: str) -> str:
 
 
 def aws_sdk(work: Workspace) -> str:
-    oldest = oldest_sdk()
-    supported = [f"{oldest}.0", pom_value("aws-sdk.version")]
+    oldest = OLDEST["aws"]
+    supported = [oldest, pom_value("aws-sdk.version")]
     root = work.folder / "aws"
     applications = {sdk: application(sdk) for sdk in (TOO_OLD, *supported)}
-    applications["mixed"] = f"<dependencies>{dependency(f'software.amazon.awssdk:sts:{oldest}.0')}{library('dynamodb')}</dependencies>"
+    applications["mixed"] = f"<dependencies>{dependency(f'software.amazon.awssdk:sts:{oldest}')}{library('dynamodb')}</dependencies>"
     class_paths = resolve_class_paths(work, root, applications)
 
     def run(sdk: str, status: int) -> str:
@@ -35,7 +28,7 @@ def aws_sdk(work: Workspace) -> str:
         check(f"sdk-core-{sdk}.jar" in class_paths[sdk], f"the application has the SDK {sdk}", class_paths[sdk])
         run(sdk, 0)
     refusal = run(TOO_OLD, 1)
-    check(f"needs the AWS SDK for Java {oldest} or newer" in refusal, "the refusal of an older SDK names the version", refusal)
+    check(f"needs the AWS SDK for Java {oldest.removesuffix('.0')} or newer" in refusal, "the refusal of an older SDK names the version", refusal)
     mixed = run("mixed", 1)
     check("Import the BOM software.amazon.awssdk:bom" in mixed, "the error of mixed versions names the BOM", mixed)
     return f"locks, records and the application's own client work with {' and '.join(supported)}; {TOO_OLD} is refused"

@@ -3,9 +3,8 @@
 import re
 from typing import NamedTuple
 
-from aws_sdk import oldest_sdk
 from versions import bom, dependency, library, resolve_class_paths
-from workspace import JAVA, Workspace, check, pom_value
+from workspace import JAVA, OLDEST, Workspace, check, pom_value
 
 SDK = "software.amazon.awssdk"
 GRADLE_APPLICATIONS = ["allOnBootOldest", "allOnBootNewest", "ownAwsSdk"]
@@ -27,8 +26,8 @@ class Application(NamedTuple):
 
 
 def applications() -> dict[str, Application]:
-    boot, sdk = pom_value("spring-boot.required"), pom_value("aws-sdk.version")
-    old_sdk = f"{oldest_sdk()}.0"
+    boot = "3.5.0"  # The first version with the builders that Choices.java asks.
+    sdk, old_sdk = pom_value("aws-sdk.version"), OLDEST["aws"]
     without_apache = dependency(f"{SDK}:sts", f"{SDK}:apache5-client") + dependency(f"{SDK}:url-connection-client")
     indirect = dependency(f"com.amazonaws:dynamodb-lock-client:{pom_value('dynamodb-lock-client.version')}")
     # That library excludes these two, which the SDK's asynchronous client needs.

@@ -6,12 +6,10 @@ import shutil
 from pathlib import Path
 
 from support import ROOT
-from workspace import JAVA, Workspace, check, pom_value
+from workspace import JAVA, OLDEST, Workspace, check, pom_value
 
 GROUPS = ("org.springframework", "io.micrometer", "net.javacrumbs.shedlock")
 AGENT = "io.opentelemetry.javaagent:opentelemetry-javaagent:2.34.0"
-# The starter accepts it, although its POM names a newer one.
-OLDEST_BOOT = "3.4.0"
 RESOLVED = ["allOnBootOldest", "allOnBoot4", "allOnBootNewest", "allOnMicrometerOldest"]
 
 
@@ -45,25 +43,25 @@ def gradle_boot(work: Workspace) -> str:
     resolved = work.built("bootOldest", "with")
     check(not re.search("claviger-(mysql|postgresql)", resolved), "the starter and the adapters bring no backend of a database", resolved)
     output = run_starter(work, work.built("bootOldest", "classpath"))
-    result = f"the starter works with Spring Boot {pom_value('spring-boot.required')}"
+    result = f"the starter works with Spring Boot {OLDEST['boot']}"
     check(output.endswith(result), result, output)
-    return f"{result} and ShedLock {pom_value('shedlock.required')}"
+    return f"{result} and ShedLock {OLDEST['shedlock']}"
 
 
 def gradle_versions(work: Workspace) -> str:
     for application in [*RESOLVED, "embedded"]:
         check_unchanged(work, application)
     tested = check_unchanged(work, "adapters")
-    for artifact, version in (("micrometer-core", "micrometer.required"), ("shedlock-core", "shedlock.required")):
-        check(any(each.endswith(f":{artifact}:{pom_value(version)}") for each in tested), f"{artifact} is the oldest", tested)
+    for name in ("micrometer", "shedlock"):
+        check(any(each.endswith(f":{name}-core:{OLDEST[name]}") for each in tested), f"{name}-core is the oldest", tested)
     reports = (work.folder / "build/test-results/testAdapters").glob("*.xml")
     tests = sum(report.read_text().count("<testcase ") for report in reports)
     check(tests > 0, "the tests of the adapters have run")
     metrics = work.run([*JAVA, "-cp", work.built("embedded", "classpath"), "Embedded"])
     check("jvm_memory_used_bytes" in metrics and "claviger_" in metrics and "_bucket{" in metrics, "the server has metrics", metrics)
     return (
-        f"none is raised; {tests} tests pass with Micrometer {pom_value('micrometer.required')} and ShedLock"
-        f" {pom_value('shedlock.required')}; the server has metrics with {pom_value('micrometer-prometheus.required')}"
+        f"none is raised; {tests} tests pass with Micrometer {OLDEST['micrometer']} and ShedLock"
+        f" {OLDEST['shedlock']}; the server has metrics with {OLDEST['prometheus']}"
     )
 
 
@@ -88,8 +86,8 @@ def dependency(artifact: str, excluded: str = "") -> str:
     return f"<dependency>{coordinates(artifact)}{exclusions}</dependency>"
 
 
-def library(name: str, excluded: str = "") -> str:
-    return dependency(f"io.claviger:claviger-{name}:{pom_value('version')}", excluded)
+def library(name: str) -> str:
+    return dependency(f"io.claviger:claviger-{name}:{pom_value('version')}")
 
 
 def bom(*artifacts: str) -> str:
@@ -117,81 +115,39 @@ def maven_boot_oldest(work: Workspace) -> str:
     """Runs an application that names the oldest Spring Boot, and one without a BOM that gets it from MyBatis."""
     of_boot = [f"org.springframework.boot:spring-boot-starter-{name}" for name in ("actuator", "jdbc", "validation", "web")]
     neighbours = [
-        f"net.javacrumbs.shedlock:shedlock-spring:{pom_value('shedlock.required')}",
+        f"net.javacrumbs.shedlock:shedlock-spring:{OLDEST['shedlock']}",
         "org.springframework.integration:spring-integration-core",
         "org.springframework.retry:spring-retry",
         "org.springframework.security:spring-security-config",
         "org.aspectj:aspectjweaver",
         "com.h2database:h2",
     ]
-    mybatis = ["org.mybatis.spring.boot:mybatis-spring-boot-starter:3.0.4", "com.h2database:h2:2.3.232", "org.slf4j:slf4j-api:2.0.17"]
+    mybatis = ["org.mybatis.spring.boot:mybatis-spring-boot-starter:3.0.5", "com.h2database:h2:2.3.232", "org.slf4j:slf4j-api:2.0.17"]
     starter = library("spring-boot-starter")
     everything = starter + library("micrometer") + library("shedlock") + "".join(map(dependency, of_boot + neighbours))
+    versions = bom(f"org.springframework.boot:spring-boot-dependencies:{OLDEST['boot']}")
     applications = {
-        "named": f"{bom(f'org.springframework.boot:spring-boot-dependencies:{OLDEST_BOOT}')}<dependencies>{everything}</dependencies>",
+        "named": f"{versions}<dependencies>{everything}</dependencies>",
         "shop": f"<dependencies>{starter}{''.join(map(dependency, mybatis))}</dependencies>",
     }
     root = work.folder / "mybatis"
     class_paths = resolve_class_paths(work, root, applications)
     sources = [root / "Shop.java", *(work.folder / "starter").glob("*.java")]
     work.run(["javac", "-proc:none", "-parameters", "-cp", class_paths["named"], "-d", root, *sources])
-    result = f"the starter works with Spring Boot {OLDEST_BOOT}"
+    result = f"the starter works with Spring Boot {OLDEST['boot']}"
     output = run_starter(work, class_paths["named"])
     check(output.endswith(result), result, output)
     output = work.run([*JAVA, "-cp", class_paths["shop"], "shop.Shop", "--claviger.url=local:"])
-    check(f"a method holds [order] on Spring Boot {OLDEST_BOOT}" in output, "the application with MyBatis takes its lock", output)
+    check(f"a method holds [order] on Spring Boot {OLDEST['boot']}" in output, "the application with MyBatis takes its lock", output)
     return f"{result}, also if MyBatis brings it"
 
 
-def resolve(work: Workspace, applications: list[str]) -> dict[str, set[str]]:
-    """Returns each GROUP:ARTIFACT:VERSION that Maven chooses, by the dependencies of an application without a BOM."""
-    root = work.folder / "maven-versions"
-
-    def chosen(folder: str) -> set[str]:
-        return {":".join(found) for found in re.findall(r"(\S+):jar:([^:]+):", (root / folder / "tree").read_text())}
-
-    folders = {str(number): application for number, application in enumerate(applications)}
-    write_applications(root, {folder: f"<dependencies>{application}</dependencies>" for folder, application in folders.items()})
-    work.maven(root.name, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:tree", "-DoutputFile=tree")
-    return {application: chosen(folder) for folder, application in folders.items()}
-
-
 def maven_versions(work: Workspace) -> str:
-    """Claviger's libraries stand first, where they would win among equally near versions."""
-    boot = "org.springframework.boot:spring-boot-starter"
-    shedlock, micrometer = "net.javacrumbs.shedlock:shedlock", "io.micrometer:micrometer"
-    oldest = {
-        "spring-boot-starter": (boot, "spring-boot.required"),
-        "micrometer": (f"{micrometer}-core", "micrometer.required"),
-        "server": (f"{micrometer}-registry-prometheus", "micrometer-prometheus.required"),
-        "shedlock": (f"{shedlock}-core", "shedlock.required"),
-    }
-    starters = ("", "-actuator", "-batch", "-data-jpa", "-data-rest", "-web", "-websocket")
-    of_shedlock = ("core", "spring", "provider-jdbc-template", "provider-redis-spring")
-    named = [
-        *((f"{boot}{name}:{version}", GROUPS) for name in starters for version in ("3.5.8", pom_value("spring-boot.version"))),
-        *((f"{shedlock}-{name}:{pom_value('shedlock.version')}", (shedlock,)) for name in of_shedlock),
-        *((f"{micrometer}-{name}:{pom_value('micrometer.version')}", GROUPS) for name in ("core", "registry-jmx", "registry-prometheus")),
-    ]
-    libraries = "".join(map(library, oldest))
-    applications = [before + dependency(artifact) for artifact, _ in named for before in ("", libraries)]
-    applications += [library(name, excluded) for name, (artifact, _) in oldest.items() for excluded in ("", artifact)]
-    with_aws = library("shedlock") + library("dynamodb")
-    with_jersey = library("spring-boot-starter") + dependency("org.glassfish.jersey.core:jersey-client:2.41")
-    chosen = resolve(work, [*applications, with_aws, with_jersey, libraries])
-    check(chosen[library("spring-boot-starter")] <= chosen[with_jersey], "Boot keeps its annotations", chosen[with_jersey])
-    check(f"org.slf4j:slf4j-api:{pom_value('shedlock-slf4j.required')}" in chosen[with_aws], "ShedLock keeps its SLF4J", chosen[with_aws])
-    parts = {f"{micrometer}-{name}:{pom_value('micrometer.required')}" for name in ("commons", "core", "observation")}
-    check(parts <= chosen[libraries], "the parts of Micrometer have one version", chosen[libraries])
-    changes = []
-    for artifact, groups in named:
-        alone = chosen[dependency(artifact)]
-        check(artifact in alone, f"Maven resolves {artifact}", alone)
-        if lost := sorted(each for each in alone - chosen[libraries + dependency(artifact)] if each.startswith(groups)):
-            changes.append(f"{artifact} loses {lost}")
-    check(not changes, "Claviger changes no version that an application names", "\n".join(changes))
-    for name, (artifact, version) in oldest.items():
-        default = f"{artifact}:{pom_value(version)}"
-        check(default in chosen[library(name)], f"claviger-{name} alone brings {default}", chosen[library(name)])
-        check(default not in chosen[library(name, artifact)], f"{artifact} can be excluded from claviger-{name}")
-    return f"{len(named)} applications keep their versions; the others get the oldest, and can exclude them"
+    """An adapter cannot change the version of a library that it does not bring."""
+    root = work.folder / "maven-versions"
+    adapters = "".join(map(library, ("spring-boot-starter", "micrometer", "shedlock")))
+    class_path = resolve_class_paths(work, root, {"adapters": f"<dependencies>{adapters}</dependencies>"})["adapters"]
+    jars = {Path(jar).name.rsplit("-", 1)[0] for jar in class_path.split(os.pathsep)[1:]}
+    ours = {f"claviger-{name}" for name in ("spring-boot-starter", "micrometer", "shedlock", "client", "core")}
+    check(jars == {*ours, "jspecify"}, "the adapters bring only the client and JSpecify", jars)
+    return "the adapters bring neither Spring Boot, Micrometer nor ShedLock"

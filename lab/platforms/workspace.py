@@ -44,9 +44,26 @@ def pom_value(element: str) -> str:
     return str(re.findall(f"<{re.escape(element)}>(.*?)<", (ROOT / "pom.xml").read_text())[0])
 
 
+def oldest_supported(artifact: str) -> str:
+    """Returns the oldest version of its library that the manual promises for an artifact."""
+    manual = (ROOT / "docs/upgrading.md").read_text()
+    version, patch = re.findall(rf"^\| `claviger-{artifact}` \|[^|\d]*(\d+\.\d+)(\.\d+)? and newer", manual, re.MULTILINE)[0]
+    return f"{version}{patch or '.0'}"
+
+
+OLDEST = {
+    "aws": oldest_supported("dynamodb"),
+    "boot": oldest_supported("spring-boot-starter"),
+    "micrometer": oldest_supported("micrometer"),
+    "prometheus": oldest_supported("server"),
+    "shedlock": oldest_supported("shedlock"),
+}
+
+
 def current_jar(name: str, module: Path) -> Path | None:
     """Returns the jar that a build has made of a module, unless a source is newer."""
-    changed = max((file.stat().st_mtime for file in module.glob("src/main/**/*") if file.is_file()), default=0)
+    schema = ROOT.glob("clients/python/src/claviger/_postgresql/sql/*") if name == "claviger-postgresql" else []
+    changed = max((file.stat().st_mtime for file in [*module.glob("src/main/**/*"), *schema] if file.is_file()), default=0)
     jars = [module / folder / f"{name}-{pom_value('version')}.jar" for folder in ("target", "target/quick")]
     return next((jar for jar in jars if jar.exists() and jar.stat().st_mtime >= changed), None)
 
@@ -60,7 +77,7 @@ class Workspace:
         folder.chmod(0o755)  # PostgreSQL may run as another user.
         ignored = shutil.ignore_patterns("target", "__pycache__")
         shutil.copytree(ROOT / "lab/platforms", folder, dirs_exist_ok=True, ignore=ignored)
-        shutil.copytree(ROOT / "docs/reference", folder / "docs/reference")
+        shutil.copytree(ROOT / "docs", folder / "docs")
         for example in ("quarkus", "micronaut"):
             shutil.copytree(ROOT / "examples" / example, folder / example, ignore=ignored)
         self._stage()
@@ -74,7 +91,6 @@ class Workspace:
             if shared != usual / "io/claviger" and not os.path.lexists(link):
                 link.symlink_to(shared)
         poms = {pom.parent.name: pom for pom in ROOT.glob("claviger-*/pom.xml") if pom.parent.name != "claviger-cli"}
-        poms |= {f"claviger-spacer-{pom.parent.name}": pom for pom in ROOT.glob("claviger-bom/spacers/*/pom.xml")}
         libraries = [name for name in poms if name != "claviger-bom"]
         outdated = [f":{name}" for name in libraries if not current_jar(name, poms[name].parent)]
         if outdated:
@@ -83,7 +99,7 @@ class Workspace:
             self.run(build, cwd=ROOT)
         version = pom_value("version")
         shutil.rmtree(REPOSITORY / "io/claviger", ignore_errors=True)
-        for name, pom in {**poms, "claviger-parent": ROOT / "pom.xml", "claviger-spacers": ROOT / "claviger-bom/spacers/pom.xml"}.items():
+        for name, pom in {**poms, "claviger-parent": ROOT / "pom.xml"}.items():
             staged = REPOSITORY / "io/claviger" / name / version
             staged.mkdir(parents=True)
             shutil.copy(pom, staged / f"{name}-{version}.pom")
@@ -145,12 +161,8 @@ class Workspace:
             raise Missing("there is no gradle")
         of_pom = {
             "claviger": "version",
-            "bootRequired": "spring-boot.required",
             "bootNewest": "spring-boot.version",
-            "micrometerRequired": "micrometer.required",
             "micrometerNewest": "micrometer.version",
-            "prometheusRequired": "micrometer-prometheus.required",
-            "shedlockRequired": "shedlock.required",
             "shedlockNewest": "shedlock.version",
             "shedlockTests": "shedlock-test.version",
             "awsSdk": "aws-sdk.version",
@@ -161,6 +173,7 @@ class Workspace:
             "awaitility": "awaitility.version",
         }
         properties = [f"-P{name}={pom_value(element)}" for name, element in of_pom.items()]
+        properties += [f"-Poldest{name.title()}={version}" for name, version in OLDEST.items()]
         options = ["--no-daemon", "--configure-on-demand", "-q", f"-Dorg.gradle.jvmargs={' '.join(JAVA[1:])} -Xmx1g"]
         self.run([program, *options, f"-Pstaged={REPOSITORY}", *properties, *tasks])
 

@@ -1,4 +1,4 @@
-"""The part of lab/receipt-trial that repeats the POST of docs/idempotency.md on two instances of the shop."""
+"""The part of lab/receipt-trial that repeats the POST of docs/exactly-once.md on two instances of the shop."""
 
 import asyncio
 import base64
@@ -52,7 +52,7 @@ class BookingTrial:
         self.kind, self.url, self.log = kind, url + PLAIN_TEXT[kind], folder / f"shop-{kind}.log"
         self.choices = random.Random(seed)
         self.relay = Relay(int(url.split(":")[3].split("/")[0]), self.choices)
-        on_postgresql, on_mysql = re.findall(r"(?s)```sql\n(.*?)```", (ROOT / "docs/idempotency.md").read_text("utf-8"))
+        on_postgresql, on_mysql = re.findall(r"(?s)```sql\n(.*?)```", (ROOT / "docs/exactly-once.md").read_text("utf-8"))
         own_tables = (ROOT / "examples/spring-shop/src/main/resources/booking.sql").read_text("utf-8")
         schema = folder / "shop.sql"
         schema.write_text((on_postgresql if kind == "postgresql" else on_mysql) + own_tables)

@@ -10,7 +10,7 @@ from facts import RECOVERY_SECONDS, Facts, of, recovery, touches
 from notifications import one_for_each_change
 from record import NEVER, Line, Span, Work
 
-# A call up to this long before a scheduled time belongs to it: see docs/reference/job-schedules.md.
+# A call up to this long before a scheduled time belongs to it: see docs/reference/jobs.md.
 EARLY_SECONDS = 5
 
 # The time from the end of work to its record or its line in the log.

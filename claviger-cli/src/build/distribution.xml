@@ -13,8 +13,8 @@
   <property name="mariadb.jar" value="${org.mariadb.jdbc:mariadb-java-client:jar}"/>
 
   <fileset id="sources" dir="src" includes="dist/**,build/**"/>
-  <fileset id="monitoring" dir="${rootFolder}/deploy/monitoring" includes="prometheus-alerts.yaml,grafana-dashboard.json"/>
-  <fileset id="outputs" dir="${distribution}" excludes=".built,lib/commit,lib/*.jsa*,lib/*.aot*/**,lib/linked/**"
+  <fileset id="monitoring" dir="${rootFolder}/deploy" includes="helm/files/prometheus-alerts.yaml,monitoring/grafana-dashboard.json"/>
+  <fileset id="outputs" dir="${distribution}" excludes=".built,lib/commit,lib/*.jsa*,lib/*.aot*/**"
            erroronmissingdir="false"/>
 
   <!-- Of the outputs, the build writes this file last. -->
@@ -102,6 +102,8 @@
     </copy>
     <copy file="${rootFolder}/LICENSE" todir="${distribution}"/>
     <chmod file="${distribution}/bin/claviger" perm="755"/>
+    <chmod file="${distribution}/bin/claviger-sh" perm="755"/>
+    <symlink link="${distribution}/bin/claviger-bash" resource="claviger-sh"/>
     <chmod file="${distribution}/lib/make-archive" perm="755"/>
     <symlink link="${distribution}/bin/tcpnetlock_server" resource="claviger"/>
     <symlink link="${distribution}/bin/tcpnetlock_do" resource="claviger"/>
@@ -109,7 +111,7 @@
     <symlink link="${distribution}/bin/lynk" resource="claviger"/>
     <symlink link="${distribution}/bin/ldlm-server" resource="claviger"/>
     <symlink link="${distribution}/bin/ldlm-lock" resource="claviger"/>
-    <copy todir="${distribution}/share/claviger">
+    <copy todir="${distribution}/share/claviger" flatten="true">
       <fileset refid="monitoring"/>
     </copy>
     <exec executable="${distribution}/bin/claviger" output="${completion}" logError="true" failonerror="true">

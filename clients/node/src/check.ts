@@ -73,14 +73,3 @@ export function work(value: unknown): void {
   if (types.isGeneratorFunction(value))
     throw new TypeError('the work is a generator, so it would run after the release');
 }
-
-/** Refuses a result whose work has not run yet. */
-export function finished<T>(value: T): T {
-  const isObservable = typeof value === 'object' && value !== null && 'subscribe' in value && 'pipe' in value;
-  if (isObservable || types.isGeneratorObject(value)) {
-    throw new TypeError(
-      'the work has returned a generator or an Observable, which has not run. Return a promise of its end',
-    );
-  }
-  return value;
-}

@@ -4,6 +4,8 @@ import timers from 'node:timers';
 
 export const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
 export const steady = performance.now.bind(performance);
+/** Turns a time of `steady` into one that all threads share. */
+export const STEADY_ORIGIN = Number(process.hrtime.bigint()) / 1e6 - steady();
 export const wall = Date.now.bind(Date);
 
 /** Node fires a longer timer at once. */

@@ -69,7 +69,6 @@ export class ClientContext {
     await within(timeoutMs, idle);
     if (this.running.isEmpty) return;
     this.#waitedMs = timeoutMs;
-    // After an abort, the leases are still renewed.
     if (this.closed.isCancelled) this.#signal(this.running.all());
     this.#advance();
     if (!abort && !this.running.hasJob) await this.#awaitStop(timeoutMs, idle);
@@ -91,11 +90,8 @@ export class ClientContext {
 
   #signal(heldLocks: HeldLock[]): void {
     const [cause, waitedMs] = ['the client was closed', this.#waitedMs];
-    for (const { grant, kind } of heldLocks) {
-      // The application may release a lease at any time, or never.
-      if (kind === 'lease' && waitedMs !== undefined) grant.abandon(cause);
+    for (const { grant } of heldLocks)
       grant.interrupt(waitedMs === undefined ? cause : `${cause}, and has waited for ${waitedMs} ms`);
-    }
   }
 
   #advance(): void {

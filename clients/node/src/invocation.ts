@@ -5,7 +5,7 @@ import { Cancellation, sleep } from './cancellation';
 import { steady } from './clock';
 import type { ClientContext } from './context';
 import { LockLostError, UnavailableError } from './errors';
-import { isAwaitedBy } from './held-locks';
+import { awaiting } from './call-sites';
 import type { LockSpec } from './lock-spec';
 import { quote, warn } from './messages';
 import { StartNote, lacksRole } from './notes';
@@ -38,7 +38,7 @@ export class JobInvocation {
         outcome.then(resolve, reject);
       });
       // A job within running work is a part of that work. Any other is a stand-by, unless its task has begun.
-      if (closing.isCancelled && !isAwaitedBy(running.all())) removers.push(this.#cancel.follow(closing));
+      if (closing.isCancelled && awaiting(running.all()).length === 0) removers.push(this.#cancel.follow(closing));
       return await outcome;
     } finally {
       removers.forEach(remove => remove());
@@ -50,9 +50,10 @@ export class JobInvocation {
     const { name } = this.spec;
     const { key, occurrence, watched } = this.plan;
     const runner = new AttemptRunner(this.context, { ...this.spec, cancel: this.#cancel }, this.plan);
-    const startedMs = Date.now();
+    const [startedMs, began] = [Date.now(), steady()];
     const next = occurrence ? steady() + untilNextMs(occurrence, startedMs) : Infinity;
-    const waitEnd = occurrence && PERIODS.includes(occurrence.schedule) ? Infinity : next;
+    const isOfPeriod = occurrence && PERIODS.includes(occurrence.schedule);
+    let waitEnd = isOfPeriod ? Infinity : next;
     let isRecorded = !occurrence || !watched;
     const gaveUp = async (): Promise<boolean> => isRecorded || this.#recordStart(startedMs, true);
     let firstFailure;
@@ -65,12 +66,17 @@ export class JobInvocation {
         const isOutage =
           failure instanceof LockLostError || (failure instanceof UnavailableError && !health.isPermanent);
         const leftMs = Math.min(next, (health.downSince ?? firstFailure ?? steady()) + OUTAGE_MS) - steady();
-        if (runner.hasBegun || !isOutage || leftMs <= STEP_MS || !runner.outlasts(failure)) throw failure;
+        if (runner.hasBegun || !isOutage || leftMs <= STEP_MS || !runner.outlasts(failure, steady() - began))
+          throw failure;
+        // A retry must not start the caller's own timeout anew.
+        waitEnd = Math.min(waitEnd, began + runner.patienceMs);
         if (firstFailure === undefined) {
-          const seconds = Math.round(leftMs / 1000);
+          const seconds = Math.round(Math.min(leftMs, waitEnd - steady()) / 1000);
           warn(
-            `${failure.message}. The job ${quote(name)} keeps its key ${quote(key)}, and tries for ${seconds} s more.` +
-              ' To end the wait sooner, as in a web request, give the job a timeoutMs without outlastOutages',
+            `${failure.message}. The job ${quote(name)} keeps its key ${quote(key)}, and tries for ${seconds} s more` +
+              (isOfPeriod
+                ? '. To end the wait sooner, as in a web request, give the job a timeoutMs without outlastOutages'
+                : ''),
           );
         }
         firstFailure ??= steady();

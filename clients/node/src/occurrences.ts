@@ -3,7 +3,7 @@ import { types } from 'node:util';
 import * as check from './check';
 import { DAY_MS, HOUR_MS, MAX_DURATION_MS } from './clock';
 import { MAX_DELAY_MS, RUN_RETENTION_MS } from './retention';
-import { Zone } from './zones';
+import type { Zone } from './zones';
 
 export const PERIODS = ['hour', 'day', 'week', 'month'];
 
@@ -16,6 +16,8 @@ export interface Occurrence {
   readonly next: number;
   readonly due: number;
   readonly retentionMs?: number;
+  /** The offset of the zone, as a host with a cron schedule has recorded it. */
+  readonly offset?: string;
 }
 
 export function at(scheduled: Date, following: Date): Occurrence {
@@ -74,18 +76,29 @@ export function untilNextMs({ start, next }: Occurrence, now: number): number {
   return next - (now < next ? now : start);
 }
 
-/** Returns whether two hosts are known to disagree about the keys of a job. */
-export function contradict(one: Occurrence, other: Occurrence): boolean {
+/** Returns whether two hosts disagree in more than their zones, or a period beside a cron schedule (O9). */
+export function compete(one: Occurrence, other: Occurrence): boolean {
   if (!one.schedule || !other.schedule) {
     const overlap = one.start !== other.start && one.start < other.next && other.start < one.next;
     return overlap || PERIODS.includes(one.schedule) !== PERIODS.includes(other.schedule);
   }
-  if (one.schedule !== other.schedule) return true;
-  return (
-    Boolean(one.zone && other.zone) &&
-    one.zone !== other.zone &&
-    !Zone.find(one.zone)?.agrees(Zone.find(other.zone), one.start)
-  );
+  return one.schedule !== other.schedule && PERIODS.includes(one.schedule) === PERIODS.includes(other.schedule);
+}
+
+/** Returns whether the keys of two runs are known to follow different times. */
+export function contradict(one: Occurrence, other: Occurrence): boolean {
+  if (!one.schedule || !other.schedule) return compete(one, other);
+  // Two names may mean one zone. Its periods then begin at the same time of day.
+  const isSameZone = one.zone === other.zone || one.schedule === 'hour' || (one.start - other.start) % DAY_MS === 0;
+  return one.schedule !== other.schedule || !isSameZone;
+}
+
+/** Returns whether the run of a host with a cron schedule is also the run of a period (O9). */
+export function isCovered(own: Occurrence, other: Occurrence): boolean {
+  const hasCronSchedule = other.schedule !== '' && !PERIODS.includes(other.schedule);
+  // A schedule that has missed its next time was replaced.
+  const isCurrent = own.start <= other.start && other.start < own.next && Date.now() < other.due;
+  return PERIODS.includes(own.schedule) && hasCronSchedule && isCurrent;
 }
 
 export function describe({ schedule, zone, key }: Occurrence): string {

@@ -1,4 +1,4 @@
-// Turns an error into the reason of a failed run (O36), as `io.claviger.internal.FailureReason` does. Secrets are masked
+// Turns an error into the reason of a failed run (O36), as `io.claviger.internal.failure.FailureReason` does. Secrets are masked
 // before the text is cut, because a part of a secret is no longer recognized.
 import { types } from 'node:util';
 import { MAX_TEXT_LENGTH } from './runs';

@@ -6,6 +6,7 @@ import type { ClientContext } from './context';
 import { LockBusyError } from './errors';
 import type { LockSpec } from './lock-spec';
 import { quote } from './messages';
+import { endRequest } from './renewal';
 import { Response, fieldsOf, textOf } from './response';
 import { ITERATIONS_TO_CONNECT, within } from './timers';
 import {
@@ -207,19 +208,7 @@ export class LockRequest {
   }
 
   #delete(unused: boolean): Promise<Response | undefined> {
-    const path = unused ? `${this.path}?unused=true` : this.path;
-    const deadline = steady() + BACKGROUND_RELEASE_MS;
-    return this.transport
-      .send({
-        method: 'DELETE',
-        path,
-        secret: this.id,
-        lane: 'endings',
-        failed: 'cannot release',
-        background: true,
-        deadline,
-      })
-      .catch(() => undefined);
+    return endRequest(this.transport, this.id, unused, BACKGROUND_RELEASE_MS);
   }
 
   #busy(holders?: unknown): LockBusyError {

@@ -2,7 +2,6 @@
 import { types } from 'node:util';
 import * as check from './check';
 import { quote, warnOnce } from './messages';
-import { checkReturned } from './task-endings';
 
 const MAX_RESULT_BYTES = 64 * 1024;
 
@@ -10,7 +9,6 @@ const MAX_RESULT_BYTES = 64 * 1024;
 export function resultOf(job: string, value: unknown): Buffer | undefined {
   if (value === undefined || value === null) return undefined;
   try {
-    checkReturned(job, value);
     const isData = typeof value === 'string' || types.isUint8Array(value);
     return check.data('it', isData ? value : JSON.stringify(value, plain), MAX_RESULT_BYTES);
   } catch (failure) {

@@ -56,6 +56,11 @@ export function startKey(name: string): string {
   return `${PREFIX}${name}/  `;
 }
 
+/** Returns the key of the record of the runs that were missed from a time on (O47). */
+export function gapKey(name: string, from: number): string {
+  return `${PREFIX}${name}/      ${from}`;
+}
+
 export function cut(text: string, limit = MAX_LONG_TEXT_LENGTH): string {
   return text.length > limit ? text.slice(0, limit).replace(/[\ud800-\udbff]$/, '') : text;
 }
@@ -95,7 +100,7 @@ export async function writeWithOptionalReason(run: string, write: (run: string) 
   return false;
 }
 
-/** Returns how long the record of an ended attempt is kept, if its caller has limited that (O29). */
+/** Returns how long the record of an attempt is kept after its end, if its caller has limited that (O29). */
 export function keepMsOf(record: StoredRecord | undefined): number | undefined {
   const keepMs = timeOf(readFields(record?.text).keep_ms);
   return keepMs > 0 ? Math.min(keepMs, MAX_DURATION_MS) : undefined;
@@ -135,16 +140,16 @@ export function encode({ occurrence, ...run }: RunRecord): string {
     result: run.result?.toString('base64').replaceAll('+', '-').replaceAll('/', '_'),
     max_attempts: run.maxAttempts,
     deadline_ms: run.deadlineMs,
-    // Older checks would take an expiring record with a date as its key for a periodic run.
-    watched: run.watched && !run.keepMs ? undefined : 'false',
+    watched: run.watched ? undefined : 'false',
     keep_ms: run.keepMs,
     ...(occurrence && fieldsOfOccurrence(occurrence)),
     reason: run.reason,
   });
 }
 
-export function fieldsOfOccurrence({ schedule, zone, start, next, due }: Occurrence): Record<string, string | number> {
-  return { schedule, zone, scheduled_ms: start, next_ms: next, due_ms: due };
+export function fieldsOfOccurrence(own: Occurrence): Record<string, string | number | undefined> {
+  const { schedule, zone, start, next, due, offset } = own;
+  return { schedule, zone, scheduled_ms: start, next_ms: next, due_ms: due, offset_s: offset };
 }
 
 export function form(fields: Record<string, string | number | bigint | undefined>): string {

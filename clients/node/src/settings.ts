@@ -1,7 +1,7 @@
 // Combines the options of `connect`, those of the URL, and the variables. The first source wins.
 import { hostname, userInfo } from 'node:os';
 import { basename } from 'node:path';
-import { type SecureContext, createSecureContext } from 'node:tls';
+import { type SecureContextOptions, createSecureContext } from 'node:tls';
 import type { ConnectOptions } from './api';
 import * as check from './check';
 import { type Server, type Url, parseUrl } from './url';
@@ -19,21 +19,27 @@ const SOURCES = {
   connectTimeoutMs: ['connect-timeout', 'CLAVIGER_CONNECT_TIMEOUT'],
 } as const;
 
+const LOOPBACK = /^((.*\.)?localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/i;
+
 export interface Settings {
   readonly servers: readonly Server[];
   readonly label: string;
   readonly connectTimeoutMs: number | undefined;
   readonly reconnectTimeoutMs: number | undefined;
-  /** Reads the files anew each time. */
-  readCredentials(): Credentials;
+  readonly sources: CredentialSources;
+}
+
+/** Where the credentials come from. Like them, it is plain data, which the worker thread can receive. */
+export interface CredentialSources {
+  readonly scheme: string;
+  readonly tls: SettingValue[];
+  readonly password: SettingValue[];
 }
 
 export interface Credentials {
   /** The password, encoded for Basic authentication. */
   readonly basic: string | undefined;
-  readonly tls: SecureContext | undefined;
-  /** Differs if the password or a file of TLS does. */
-  readonly content: string;
+  readonly tls: SecureContextOptions | undefined;
 }
 
 /** The value of a setting, and the name under which the user gave it. Only URLs and variables give a `text`. */
@@ -44,9 +50,16 @@ export function readSettings(given: unknown, options: ConnectOptions): Settings 
   const url = parseUrl(urlText(given), variable('CLAVIGER_HTTP_PORT'));
   const [label] = firstSource(options, url, 'label');
   const [timeout] = firstSource(options, url, 'connectTimeoutMs');
-  const tlsGiven = firstSource(options, url, 'tls', 'tlsCa', 'tlsCert', 'tlsKey');
-  const passwordGiven = firstSource(options, url, 'password', 'passwordFile');
   const { reconnectTimeoutMs } = options;
+  const tls = firstSource(options, url, 'tls', 'tlsCa', 'tlsCert', 'tlsKey');
+  const password = firstSource(options, url, 'password', 'passwordFile');
+  const other = url.servers.find(server => !LOOPBACK.test(server.host));
+  if (other && password.length > 0 && tls.length === 0 && url.scheme === 'claviger') {
+    throw new RangeError(
+      `the password would go to ${other.host} in plain text. Add ca=FILE or tls=on to the URL.` +
+        ' If the server has no TLS, add tls=off',
+    );
+  }
   return {
     servers: url.servers,
     label: label ? check.text(label.name, label.value, check.MAX_LABEL_LENGTH) : defaultLabel(),
@@ -55,13 +68,14 @@ export function readSettings(given: unknown, options: ConnectOptions): Settings 
       : undefined,
     reconnectTimeoutMs:
       reconnectTimeoutMs === undefined ? undefined : check.millis('reconnectTimeoutMs', reconnectTimeoutMs, 1),
-    readCredentials() {
-      const [tls, pem] = tlsOf(url.scheme, tlsGiven) ?? [];
-      const password = passwordOf(passwordGiven);
-      const basic = password && Buffer.from(`:${password}`).toString('base64');
-      return { basic, tls, content: `${basic} ${pem}` };
-    },
+    sources: { scheme: url.scheme, tls, password },
   };
+}
+
+/** Reads the files anew each time. */
+export function readCredentials(sources: CredentialSources): Credentials {
+  const [tls, password] = [tlsOf(sources.scheme, sources.tls), passwordOf(sources.password)];
+  return { basic: password && Buffer.from(`:${password}`).toString('base64'), tls };
 }
 
 function variable(name: string): string | undefined {
@@ -99,7 +113,7 @@ function passwordOf([password, file]: SettingValue[]): string | undefined {
     : password && values.password(password.name, password.value);
 }
 
-function tlsOf(scheme: string, given: SettingValue[]): [SecureContext, pem: string] | undefined {
+function tlsOf(scheme: string, given: SettingValue[]): SecureContextOptions | undefined {
   const [tls, ...files] = given;
   const names = given.flatMap(each => each?.name ?? []).join(' and ');
   const isImplied = scheme === 'https' || files.some(Boolean);
@@ -112,19 +126,14 @@ function tlsOf(scheme: string, given: SettingValue[]): [SecureContext, pem: stri
   const [ca, cert, key] = files.map(each => {
     const content = each && values.file(each.name, each.value);
     if (each && !content?.includes('-----BEGIN ')) throw new RangeError(`${each.name} names a file that is not PEM`);
-    return content;
+    return content?.toString();
   });
   if (!cert !== !key) throw new RangeError('a client certificate needs both tlsCert and tlsKey');
   try {
     // As on the command line, the file of CAs may hold the server's own certificate.
-    const context = createSecureContext({
-      ca,
-      cert,
-      key,
-      minVersion: 'TLSv1.2',
-      allowPartialTrustChain: ca !== undefined,
-    });
-    return [context, [ca, cert, key].join()];
+    const options = { ca, cert, key, minVersion: 'TLSv1.2', allowPartialTrustChain: ca !== undefined } as const;
+    createSecureContext(options);
+    return options;
   } catch {
     throw new RangeError(
       `cannot use ${names}. The certificate and the key must belong together, and the key must not be encrypted`,

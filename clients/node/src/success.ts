@@ -17,7 +17,7 @@ export interface SuccessTarget {
   /** Makes one try. The guard decides: a lease outlasts a restart of the server, even if its holder cannot know. */
   put(run: RunRecord, limitMs: number): Promise<unknown>;
   /** Returns whether the caller still waits beyond `RECORDING_MS` after a transient failure. */
-  outlasts(failure: Error): boolean;
+  outlasts(failure: Error, elapsedMs: number): boolean;
 }
 
 /** Returns the stored run, which lacks a result that had no room. */
@@ -45,7 +45,7 @@ export async function writeSuccess(run: RunRecord, target: SuccessTarget): Promi
         const leftMs = ended + OUTAGE_MS - steady();
         const isOutage = failure instanceof UnavailableError && !target.health.isPermanent;
         const isTransient = isOutage || code === 'disk_full' || STORE_FULL.includes(code);
-        if (leftMs <= 0 || !isTransient || !target.outlasts(failure as Error)) throw failure;
+        if (leftMs <= 0 || !isTransient || !target.outlasts(failure as Error, steady() - ended)) throw failure;
         if (!hasWarned) {
           warn(
             `${(failure as Error).message}. The job ${quote(target.name)} with the key ${quote(target.key)} has` +

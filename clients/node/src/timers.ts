@@ -57,57 +57,6 @@ export class Timeout {
   }
 }
 
-/** Fires at its time, or first thing after a block. Between a callback of a socket and an immediate, no timer would run. */
-export class RenewalTimer {
-  static readonly #all = new Set<RenewalTimer>();
-  static #lastIteration?: number;
-  #timer?: NodeJS.Timeout;
-  #due = Infinity;
-  #keepsAlive = true;
-
-  constructor(private readonly fire: () => void) {}
-
-  /** Runs in each iteration while a timer is set, before the application's immediates. It never wakes the loop. */
-  static readonly #onIteration = (): void => {
-    const [before = 0, time] = [RenewalTimer.#lastIteration, steady()];
-    RenewalTimer.#lastIteration = undefined;
-    if (RenewalTimer.#all.size === 0) return;
-    RenewalTimer.#watchIterations(time);
-    if (time - before > MARGIN_MS) for (const timer of [...RenewalTimer.#all]) if (timer.#due <= time) timer.fire();
-  };
-
-  static #watchIterations(time: number): void {
-    if (RenewalTimer.#lastIteration === undefined) setImmediate(RenewalTimer.#onIteration).unref();
-    RenewalTimer.#lastIteration ??= time;
-  }
-
-  get lateMs(): number {
-    return Math.max(0, steady() - this.#due);
-  }
-
-  /** `fire` must call this method or `clear`. */
-  set(ms: number): void {
-    const time = steady();
-    clearTimeout(this.#timer);
-    this.#due = time + ms;
-    this.#timer = setTimeout(this.fire, Math.ceil(ms));
-    if (!this.#keepsAlive) this.#timer.unref();
-    RenewalTimer.#all.add(this);
-    RenewalTimer.#watchIterations(time);
-  }
-
-  clear(): void {
-    clearTimeout(this.#timer);
-    this.#due = Infinity;
-    RenewalTimer.#all.delete(this);
-  }
-
-  unref(): void {
-    this.#keepsAlive = false;
-    this.#timer?.unref();
-  }
-}
-
 export async function afterIterations(iterations: number): Promise<void> {
   for (let iteration = 0; iteration < iterations; iteration++) await new Promise(resolve => setImmediate(resolve));
 }

@@ -4,9 +4,9 @@ import { type CallFailure, ConnectionPool, type HttpCall } from './connections';
 import { UnavailableError } from './errors';
 import { ServerHealth, describe } from './health';
 import { NOTHING_CHANGED, Response } from './response';
-import type { Credentials, Settings } from './settings';
+import { type CredentialSources, type Credentials, type Settings, readCredentials } from './settings';
 import { Throttle } from './throttle';
-import { CONNECT_MS, GRACE_MS, MAX_BACKOFF_MS, RECONNECT_MS, RESPONSE_MS } from './times';
+import { CONNECT_MS, GRACE_MS, ID_IN_URL_MS, MAX_BACKOFF_MS, RECONNECT_MS, RESPONSE_MS } from './times';
 import type { Server } from './url';
 
 const RETRYABLE_STATUSES = [408, 502, 503, 504];
@@ -30,6 +30,14 @@ export interface Call extends SingleCall {
   readonly responseTimeoutMs?: number;
 }
 
+/** What the worker thread needs for a transport of its own. */
+export interface Connection {
+  /** The first is the one in use. */
+  readonly servers: readonly Server[];
+  readonly sources: CredentialSources;
+  readonly credentials: Credentials;
+}
+
 export type Lane = 'requests' | 'renewals' | 'endings';
 
 /**
@@ -49,23 +57,36 @@ export class Transport {
   /** The waiting calls of waiters and holders. Nothing queues for them, and each watch has one more. */
   readonly waits = new Semaphore(48);
   readonly health: ServerHealth;
-  readonly connections: ConnectionPool;
   readonly #throttle = new Throttle();
-  #credentials: Credentials;
+  #connections: ConnectionPool;
+  #connection?: Connection;
+  #idInUrlUntil = -Infinity;
 
-  constructor(readonly settings: Settings) {
-    this.#credentials = settings.readCredentials();
+  constructor(
+    readonly settings: Settings,
+    credentials = readCredentials(settings.sources),
+  ) {
     this.health = new ServerHealth(settings.servers);
-    this.connections = new ConnectionPool(this.#credentials.tls !== undefined);
+    this.#connections = new ConnectionPool(credentials);
   }
 
-  /** The limit for the retries of a call, if the application has set the one that applies now. */
-  get ownLimitMs(): number | undefined {
-    return this.health.hasResponded ? this.settings.reconnectTimeoutMs : this.settings.connectTimeoutMs;
+  get connections(): ConnectionPool {
+    return this.#connections;
   }
 
+  /** Is the same object until the current server or the credentials change. */
+  get connection(): Connection {
+    const { servers, sources } = this.settings;
+    const [{ current }, { credentials }] = [this.health, this.#connections];
+    if (this.#connection?.servers[0] !== current || this.#connection.credentials !== credentials)
+      this.#connection = { servers: [...new Set([current, ...servers])], sources, credentials };
+    return this.#connection;
+  }
+
+  /** The limit for the retries of a call. */
   get limitMs(): number {
-    return this.ownLimitMs ?? (this.health.hasResponded ? RECONNECT_MS : CONNECT_MS);
+    const { reconnectTimeoutMs = RECONNECT_MS, connectTimeoutMs = CONNECT_MS } = this.settings;
+    return this.health.hasResponded ? reconnectTimeoutMs : connectTimeoutMs;
   }
 
   unavailable(failed: string, maybeAppliedText?: string, failureReason = this.health.failureReason): UnavailableError {
@@ -120,15 +141,17 @@ export class Transport {
 
   /** Sends a call once, to the current server. A retryable status counts as a failure. */
   async attempt(call: SingleCall, timeoutMs = RESPONSE_MS): Promise<Response | CallFailure> {
-    const [server, credentials, began] = [this.health.current, this.#credentials, steady()];
+    const [server, connections, began] = [this.health.current, this.#connections, steady()];
     const cancel = call.observe ? undefined : call.cancel;
-    const exchange = this.connections.exchange(server, credentials, call, timeoutMs, cancel);
+    const hidden = began >= this.#idInUrlUntil ? withIdInHeader(call) : undefined;
+    const exchange = connections.exchange(server, hidden ?? call, timeoutMs, cancel);
     call.observe?.(exchange);
     const result = await exchange;
-    if (
-      (result instanceof Response ? result.status === 401 : result.permanent) &&
-      this.#hasOtherCredentials(credentials)
-    ) {
+    // A server before 0.8.0 does not know the header. In a cluster, that depends on the leader.
+    const needsIdInUrl = hidden && result instanceof Response && result.status === 400 && result.code === 'invalid_id';
+    if (needsIdInUrl) this.#idInUrlUntil = steady() + ID_IN_URL_MS;
+    const isRefused = result instanceof Response ? result.status === 401 : result.permanent;
+    if (needsIdInUrl || (isRefused && this.#hasOtherCredentials(connections))) {
       call.cancel?.check();
       return this.attempt(call, timeoutMs);
     }
@@ -144,18 +167,31 @@ export class Transport {
     return failure;
   }
 
-  /** Reads the files of the password and of TLS again, since they may have been replaced. */
-  #hasOtherCredentials(refused: Credentials): boolean {
+  /**
+   * Reads the files of the password and of TLS again, since they may have been replaced. New credentials get new
+   * connections, because an agent would keep presenting the old certificate.
+   */
+  #hasOtherCredentials(refused: ConnectionPool): boolean {
     try {
-      if (this.#credentials === refused) {
-        const read = this.settings.readCredentials();
-        if (read.content !== refused.content) this.#credentials = read;
+      if (this.#connections === refused) {
+        const read = readCredentials(this.settings.sources);
+        if (JSON.stringify(read) !== JSON.stringify(refused.credentials)) {
+          this.#connections = new ConnectionPool(read);
+          refused.retire();
+        }
       }
     } catch {
       // A file is being replaced. The call fails with the server's refusal, and the next one reads again.
     }
-    return this.#credentials !== refused;
+    return this.#connections !== refused;
   }
+}
+
+/** Keeps the id of a request out of the logs and traces of URLs (H11). Returns nothing for other calls. */
+function withIdInHeader(call: HttpCall): HttpCall | undefined {
+  const { path, headers, secret } = call;
+  if (!secret) return undefined;
+  return { ...call, path: path.replace(secret, '-'), headers: { ...headers, 'claviger-request': secret } };
 }
 
 function failureOf({ status, code, reason, refusesConnection }: Response): CallFailure {

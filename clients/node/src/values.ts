@@ -75,15 +75,14 @@ export function password(what: string, text: unknown): string {
   return line;
 }
 
-/** Returns the first line of a file in UTF-8, or in UTF-16 with a byte order mark. */
+/** Returns the first line of a file in UTF-8. */
 export function passwordOfFile(what: string, name: unknown): string {
   const content = file(what, name);
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[content.toString('hex', 0, 2)] ?? 'utf-8';
   let text;
   try {
-    text = new TextDecoder(encoding, { fatal: true }).decode(content);
+    text = new TextDecoder('utf-8', { fatal: true }).decode(content);
   } catch {
-    throw new RangeError(`${what} names a file that is not UTF-8`);
+    throw new RangeError(`${what} names a file that is not UTF-8. Save it with that encoding`);
   }
   return password(`the password in the file of ${what}`, lines(text)[0] ?? '');
 }

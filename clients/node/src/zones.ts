@@ -1,8 +1,7 @@
 // Time zones, from the data of Intl. Times are milliseconds since 1970.
-import { realpathSync } from 'node:fs';
 import * as check from './check';
 import { DAY_MS } from './clock';
-import { quote, warnOnce } from './messages';
+import { quote } from './messages';
 
 function formatOf(zone: string): Intl.DateTimeFormat | undefined {
   try {
@@ -30,16 +29,8 @@ export class Zone {
     return zone;
   }
 
-  /** Warns if TZ puts the process into another day than other programs on its host. */
-  static ofProcess(job: string): Zone {
-    const zone = new Zone(Zone.find(Intl.DateTimeFormat().resolvedOptions().timeZone ?? '')?.name ?? '');
-    if (process.env.TZ !== undefined && Zone.find(nameOfHost())?.agrees(zone, Date.now()) === false) {
-      warnOnce(
-        `the periods of the job ${quote(job)} follow TZ=${quote(process.env.TZ)}, which is not the zone of the host. A caller` +
-          " in another zone, such as 'claviger run', can run the job a second time. Pass the option zone",
-      );
-    }
-    return zone;
+  static ofProcess(): Zone {
+    return new Zone(Zone.find(Intl.DateTimeFormat().resolvedOptions().timeZone ?? '')?.name ?? '');
   }
 
   offset(time: number): number {
@@ -52,18 +43,5 @@ export class Zone {
   startOf(day: number): number {
     const candidates = [day - DAY_MS, day + DAY_MS].map(near => day - this.offset(near));
     return Math.min(...candidates.filter(time => time + this.offset(time) >= day));
-  }
-
-  /** Two names may mean one zone, so their offsets in summer and winter decide. */
-  agrees(other: Zone | undefined, time: number): boolean {
-    return [time, time + 182 * DAY_MS].every(each => this.offset(each) === other?.offset(each));
-  }
-}
-
-function nameOfHost(): string {
-  try {
-    return realpathSync('/etc/localtime').replace(/.*\/zoneinfo[^/]*\//, '');
-  } catch {
-    return 'UTC';
   }
 }

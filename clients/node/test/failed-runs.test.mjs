@@ -1,13 +1,9 @@
-// The reason of a failed run, and the warnings about a task that ends in a misleading way.
+// The reason of a failed run.
 import assert from 'node:assert/strict';
-import { exec, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { createWriteStream, readFileSync } from 'node:fs';
-import { PassThrough } from 'node:stream';
+import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { Worker } from 'node:worker_threads';
 import { reasonOfText } from '../dist/reasons.js';
-import { PACKAGE, folder, test, warned, warningsOf } from './servers.mjs';
+import { PACKAGE, test } from './servers.mjs';
 
 const KEY = '2026-03-30T12:00Z';
 const DAY = 86_400_000;
@@ -107,23 +103,5 @@ test('O36 a rollback restores the reason if it has room', async ({ client, open,
     });
     assert.deepEqual(await recorded(client, name, 'attempts'), ['1', '1']);
     assert.deepEqual(await recorded(client, name), [reason, reason]);
-  }
-});
-
-test('a returned failure or unfinished work is a success with a warning', async ({ client, name }) => {
-  const ended = exec('true');
-  await once(ended, 'close');
-  for (const [index, value] of [1, { status: 1 }, [1], spawnSync('true'), ended, new PassThrough()].entries())
-    await client.once(name, `k${index}`).run(() => value);
-  assert.doesNotMatch(warningsOf(name).join(), /counts as a success/);
-  for (const [kind, task] of Object.entries({
-    'child process': () => exec('exit 1'),
-    spawnSync: () => spawnSync('false'),
-    worker: () => new Worker('', { eval: true }),
-    stream: () => createWriteStream(`${folder()}/backup`).end('data'),
-    promises: () => [1].map(async () => {}),
-  })) {
-    assert((await client.once(name, kind).run(task)).ran);
-    await warned(name, new RegExp(`counts as a success.*${kind}`));
   }
 });

@@ -59,7 +59,7 @@ test('O28 the option gives any job the longer tries', async ({ t, open, gateway,
   shorten(t, { RECORDING_MS: 0, STEP_MS: 20 });
   const refusals = await refusing(gateway, 'disk_full');
   const client = open(refusals.url);
-  const limited = daily(client, `${name}/limited`, { timeoutMs: 60_000 }).run(() => {});
+  const limited = client.oncePer(`${name}/limited`, 'month', { timeoutMs: 0 }).run(() => {});
   await assert.rejects(limited, { code: 'disk_full', message: /outlastOutages: true/ });
   const call = client.once(name, 'k', { timeoutMs: 60_000, outlastOutages: true }).run(() => {});
   await Promise.race([call, refusals.retried()]);
@@ -67,13 +67,21 @@ test('O28 the option gives any job the longer tries', async ({ t, open, gateway,
   assert((await call).ran);
 });
 
-test('O21 the option outlasts an outage beyond all timeouts', async ({ client, open, faultProxy, name }) => {
+test('O21 a scheduled time and the option outlast an outage beyond all timeouts', async ({
+  client,
+  open,
+  faultProxy,
+  name,
+}) => {
   const proxy = await faultProxy();
   await proxy('refuse');
   const away = open(proxy.url, { connectTimeoutMs: 50 });
   const options = { timeoutMs: 10, outlastOutages: true };
   await client.withLock(`${name}/2`, async () => {
-    const jobs = [daily(away, `${name}/0`, options), ...[1, 2].map(each => away.once(`${name}/${each}`, 'k', options))];
+    const jobs = [
+      daily(away, `${name}/0`, { timeoutMs: 10 }),
+      ...[1, 2].map(each => away.once(`${name}/${each}`, 'k', options)),
+    ];
     const calls = jobs.map(job => job.run(() => 'ran').then(({ text }) => text, String));
     for (const index of jobs.keys()) await warned(`${name}/${index}`, /keeps its key/);
     await proxy('heal');
@@ -87,7 +95,11 @@ test('O21 an error names the option if only a timeout ends the retries', async (
   await proxy('refuse');
   const away = open(proxy.url, { connectTimeoutMs: 50 });
   const fails = (job, fields) => assert.rejects(job.run(assert.fail), { name: 'UnavailableError', ...fields });
-  await fails(daily(away, name), { message: /outlastOutages: true$/, stack: /outlastOutages/, maybeApplied: false });
+  await fails(away.oncePer(name, 'month', { timeoutMs: 100 }), {
+    message: /outlastOutages: true$/,
+    stack: /outlastOutages/,
+    maybeApplied: false,
+  });
   await fails(away.once(name, 'k'), { message: /Nothing was changed$/ });
   shorten(t, { OUTAGE_MS: 0 });
   await fails(away.once(name, 'k', { outlastOutages: true }), { message: /Nothing was changed$/ });
@@ -106,8 +118,7 @@ test('O28 other calls and other refusals keep the minute', async ({ t, open, gat
     assert.equal(refusals.count, 1);
   }
   await fails(client.once(name, 'k'), 'disk_full');
-  await fails(daily(client, `${name}/limited`, { timeoutMs: 60_000 }), 'disk_full');
-  await fails(daily(open(refusals.url, { reconnectTimeoutMs: 60_000 }), `${name}/reconnects`), 'disk_full');
+  await fails(client.oncePer(`${name}/limited`, 'month', { timeoutMs: 0 }), 'disk_full');
   await fails(daily(client, `${name}/denied`), 'not_allowed');
   await fails(daily(client, `${name}/lost`), 'not_holding');
   times.OUTAGE_MS = 0;
@@ -180,7 +191,7 @@ test('O29 only an ended attempt expires, and a rollback restores its time', asyn
     observed.writes.map(({ body, ttl }) => `${/state=(\w+)/.exec(body)[1]} ${Number(ttl ?? 0)}`),
     ['running 0', 'failed 86400', 'running 0', 'failed 86400', 'running 0', 'succeeded 172800'],
   );
-  assert.match(observed.writes.at(-1).body, /&watched=false&keep_ms=172800000$/);
+  assert.match(observed.writes.at(-1).body, /&keep_ms=172800000$/);
 });
 
 test('O29 a periodic job takes no time to keep, and its run gets none', async ({ client, name }) => {

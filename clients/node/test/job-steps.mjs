@@ -1,13 +1,24 @@
 // The steps of clients/scenarios.txt that are about jobs.
 import assert from 'node:assert/strict';
+import { program } from './programs.mjs';
 import { until } from './servers.mjs';
 
+const HOUR_MS = 3_600_000;
 const ENDS = {
   TaskError: 'failed',
   LockLostError: 'lost',
   AttemptsExhaustedError: 'exhausted',
   LockBusyError: 'busy',
   UnavailableError: 'unavailable',
+  RangeError: 'refused',
+  deadlock: 'deadlock',
+};
+/** What a task does before its exit, by the cause of that. A handler within the task has the task's async context. */
+const BEFORE_EXIT = {
+  own: '',
+  signal: "process.on('SIGTERM', () => process.exit(0)).kill(process.pid, 'SIGTERM'); await new Promise(() => {});",
+  close: 'void client.close();',
+  loss: "console.log('began'); await once(signal, 'abort');",
 };
 
 export function jobStepsFor(server, name, proxy, direct, open) {
@@ -17,22 +28,46 @@ export function jobStepsFor(server, name, proxy, direct, open) {
   let key;
   return {
     start(id, ...words) {
-      const given = words.filter(word => word !== 'daily').map(word => word.split('='));
-      const { role = server.password, attempts, ...times } = Object.fromEntries(given);
+      const given = Object.fromEntries(words.map(word => [...word.split('='), true]));
+      const { role = server.password, attempts, key: own = 'k', daily, returning, nested, ...times } = given;
       const options = Object.fromEntries(Object.entries(times).map(([time, value]) => [`${time}Ms`, 1000 * value]));
       if (attempts) options.attempts = Number(attempts);
       const client = open((id < 'X' ? proxy : server).url, { password: role, connectTimeoutMs: undefined });
-      const job = words.includes('daily')
-        ? client.oncePer(name, 'day', { ...options, zone })
-        : client.once(name, 'k', options);
-      key ??= job.key;
       const host = (hosts[id] = { client });
-      void job
-        .run(({ number }) => new Promise((succeed, fail) => Object.assign(host, { number, succeed, fail })))
-        .then(
-          ({ ran }) => (host.end = ran ? 'ran' : 'skipped'),
-          error => (host.end = ENDS[error.name] ?? error),
-        );
+      const work = number => new Promise((succeed, fail) => Object.assign(host, { number, succeed, fail }));
+      function task({ number }) {
+        if (nested) return client.acquire(name, nested === true ? {} : { timeoutMs: 1000 * nested });
+        return returning ? [work(number)] : work(number);
+      }
+      async function call() {
+        const job = daily ? client.oncePer(name, 'day', { ...options, zone }) : client.once(name, own, options);
+        key ??= job.key;
+        return job.run(task);
+      }
+      void call().then(
+        ({ ran }) => (host.end = ran ? 'ran' : 'skipped'),
+        error => (host.end = ENDS[error.name] ?? ENDS[error.code] ?? error),
+      );
+    },
+    async earlier(state, kind, days = 0) {
+      const today = new Date(Date.now() + hoursToNoon * HOUR_MS).setUTCHours(3, 0, 0, 0);
+      const start = today + (24 * days - hoursToNoon) * HOUR_MS;
+      const next = start + 24 * HOUR_MS;
+      key = `${new Date(start).toISOString().slice(0, 16)}Z`;
+      const run =
+        `format=1&state=${state}&attempts=1&host=other&token=1&started_ms=${start}&zone=` +
+        `&schedule=${kind === 'own' ? '' : '0+3+*+*+*'}&scheduled_ms=${start}&next_ms=${next}&due_ms=${next + 300_000}`;
+      const put = (record, value) => direct.records.put(`.claviger/once/${name}/${record}`, value, { ttlMs: HOUR_MS });
+      await put(key, run);
+      await put(' ', String(new URLSearchParams({ format: 1, run_key: key, run })));
+    },
+    async exit(status, cause = 'own') {
+      key = 'k';
+      const task = `async ({ signal }) => { ${BEFORE_EXIT[cause]} process.exit(${status}); }`;
+      const child = program(name, `await client.once(name, 'k').run(${task});`);
+      if (cause === 'loss') await until(() => child.output).then(() => server.revoke(name));
+      assert.equal((await child.ended)[0], Number(status), child.output);
+      if ((await server.state(name)).holders.length > 0) await server.command('unlock', name, '--all', '--now');
     },
     running: async (id, number) => assert.equal(await until(() => hosts[id].number ?? hosts[id].end), Number(number)),
     succeed: id => hosts[id].succeed(),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AttemptsExhaustedError, LockBusyError, LockLostError, connect } from 'claviger';
 import { ofHour, ofPeriod } from '../dist/occurrences.js';
 import { Zone } from '../dist/zones.js';
-import { PACKAGE, aborted, run, server, test, warned, warningsOf } from './servers.mjs';
+import { PACKAGE, aborted, run, server, test, until, warned, warningsOf } from './servers.mjs';
 
 const python = (code, ...words) =>
   run('python3', ['-Bc', `import claviger, sys\n${code}`, ...words], {
@@ -122,9 +122,9 @@ test('O4 no signal, close, release, full disk or odd result hides a success', as
 test('O8 a scheduled caller waits for one gap, and still finds a success', async ({ client, name }) => {
   const at = second => client.onceAt(name, new Date(1000 * second), new Date(1000 * second + 1000));
   await at(1).run(() => 'done');
-  const [done] = await client.withLock(name, () =>
-    Promise.all([at(1).run(assert.fail), assert.rejects(at(2).run(assert.fail), LockBusyError)]),
-  );
+  const lease = await client.acquire(name);
+  const [done] = await Promise.all([at(1).run(assert.fail), assert.rejects(at(2).run(assert.fail), LockBusyError)]);
+  await lease.release();
   assert.deepEqual([done.key, done.text], ['1970-01-01T00:00:01Z', 'done']);
 });
 
@@ -138,12 +138,51 @@ test('O9 O13 the server reads the summary, and another schedule gives a warning'
   for (const key of [`.claviger/once/${name}/ `, startOf(name)]) assert.equal(await client.records.get(key), undefined);
 });
 
-test('a damaged record stops the job, and a mistaken key gives a warning', async ({ client, name }) => {
+test('O47 a start records the runs that were missed since the last success', async ({ client, name }) => {
+  const now = Date.now() - (Date.now() % 60_000);
+  const at = hours => client.onceAt(name, new Date(now + hours * 3_600_000), new Date(now + (hours + 1) * 3_600_000));
+  const missed = async () => (await server.admin('job-states', { name })).jobs[0].missed_runs;
+  for (const hours of [-4, -3]) await at(hours).run(() => {});
+  assert.equal(await missed(), 0);
+  await at(0).run(() => {});
+  assert.equal(await missed(), 1);
+  for (const hours of [-2, -1]) await at(hours).run(() => {});
+  assert.equal(await missed(), 0);
+});
+
+test('a damaged record stops the job', async ({ client, name }) => {
   await client.records.put(`.claviger/once/${name}/v1`, 'format=2');
   await assert.rejects(client.once(name, 'v1').run(assert.fail), /newer version/);
-  for (const key of ['day', '${VERSION}', 'v42\n', `v${undefined}`, '"v42"']) {
+});
+
+test('O44 a schedule is no key, but data that resembles one is', ({ client, name }) => {
+  for (const key of ['0 3 * * *', '0 0 3 ? * MON', '@daily']) assert.throws(() => client.once(name, key), /onceAt/);
+  for (const key of ['@emily', '1 2 3 4 5', '3 * 4 = 12']) assert.doesNotThrow(() => client.once(name, key));
+});
+
+test('O44 a key with the text of a missing value is refused, and data that resembles it is not', async ({
+  client,
+  name,
+}) => {
+  const [missing, date] = [undefined, new Date(NaN)];
+  for (const key of [
+    `${missing}`,
+    `v${missing}`,
+    `${missing}/7`,
+    `order ${{}}`,
+    `${date}`,
+    `v${+date}`,
+    `day-${+date}-${+date}`,
+    `INV-${+date}`,
+    `${missing}T03`,
+  ])
+    assert.throws(() => client.once(name, key), /the text of a missing value/, key);
+  for (const key of ['undefined behaviour', 'NaNoWriMo', 'x7-NaN_Qk2', 'banaNaN', '[objection]'])
     client.once(name, key);
-    await warned(`the key ${JSON.stringify(key)} of`, /never|also runs/);
+  assert.deepEqual(warningsOf(name), []);
+  for (const key of ['v42\n', '"v42"']) {
+    client.once(name, key);
+    await warned(`the key ${JSON.stringify(key)} of`, /also runs/);
   }
 });
 
@@ -187,25 +226,29 @@ test('O11 a tolerance delays the time at which a job is overdue', async ({ clien
 });
 
 test('a scheduled start outlasts an outage with its key, unless it has a limit', async ({ t, open, gateway, name }) => {
-  let status = 502;
-  const url = await gateway((_, forward) => (status ? { status } : forward()));
+  let [status, refused] = [502, '/'];
+  const url = await gateway((request, forward) => (status && request.url.includes(refused) ? { status } : forward()));
   const client = connect(url);
   t.after(() => client.close());
-  const job = hourly(client, name);
-  const outcomes = [job, client.oncePer(`${name}/monthly`, 'month')].map(each => each.run(() => {}));
+  const job = hourly(client, name, { timeoutMs: 1 });
+  const impatient = open(url, { connectTimeoutMs: 100 });
+  const outcomes = [job, impatient.oncePer(`${name}/monthly`, 'month')].map(each => each.run(() => {}));
   const ends = [
-    hourly(client, `${name}/limited`, { timeoutMs: 1 }),
-    hourly(open(url, { connectTimeoutMs: 1 }), `${name}/limited`),
+    client.oncePer(`${name}/limited`, 'month', { timeoutMs: 1 }),
     client.onceAt(`${name}/frequent`, new Date(0), new Date(1000)),
     client.once(`${name}/keyed`, 'v1'),
   ];
   await Promise.all(ends.map(each => assert.rejects(each.run(assert.fail), { name: 'UnavailableError' })));
-  for (const each of [`"${name}" keeps`, `${name}/monthly`]) await warned(each, /keeps its key.*timeoutMs/);
+  await warned(`"${name}" keeps`, /s more$/);
+  await warned(`${name}/monthly`, /keeps its key.*timeoutMs/);
+  // If the lock came back first, the run would make the record of the start unnecessary.
+  refused = '/requests/';
+  await until(() => client.records.get(startOf(name)));
   status = undefined;
   const [{ ran, key }, monthly] = await Promise.all(outcomes);
   assert.deepEqual([ran, key, monthly.ran], [true, job.key, true]);
   assert.equal((await fieldsOf(client, startOf(name))).key, key);
-  status = 401;
+  [status, refused] = [401, '/'];
   await assert.rejects(hourly(client, name).run(assert.fail), { name: 'AccessDeniedError' });
 });
 
@@ -231,7 +274,7 @@ test('O3 a job does not start if its summary shows that the lock is lost', async
       ? { status: 412, body: '{"code": "not_holding", "message": "the guard is not held"}' }
       : forward(),
   );
-  const job = hourly(open(url), name, { attempts: 1, timeoutMs: 60_000 });
+  const job = open(url).oncePer(name, 'month', { attempts: 1, timeoutMs: 0 });
   await assert.rejects(job.run(assert.fail), { code: 'not_holding' });
   assert.equal((await job.run(({ number }) => number)).text, '1');
 });

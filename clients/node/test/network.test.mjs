@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { AccessDeniedError, connect } from 'claviger';
@@ -17,6 +21,26 @@ test("H7 a proxy's 502 is repeated, before and after the server has the call", a
   const client = open(`${url}/locks/`);
   await client.withLock(name, guard => client.records.put(name, 'a', { guard, ifAbsent: true }));
   assert.deepEqual((await server.state(name)).holders, []);
+});
+
+test('H11 the id of a request is in its URL only for a server that needs it there', async ({ open, gateway, name }) => {
+  let [knowsHeader, urls] = [true, []];
+  const url = await gateway((request, forward) => {
+    urls.push(request.url.replace(/.*requests.|\?.*/g, ''));
+    if (!knowsHeader) delete request.headers['claviger-request'];
+    return forward();
+  });
+  const client = open(url);
+  const lease = await client.acquire(name, { ttlMs: 3000 });
+  await until(() => urls.includes('-/renew'));
+  assert.deepEqual(new Set(urls), new Set(['-', '-/renew']));
+  // An older node becomes the leader.
+  knowsHeader = false;
+  await lease.release();
+  assert.deepEqual((await server.state(name)).holders, []);
+  urls = [];
+  await client.withLock(name, () => {});
+  assert.match(urls[0], /^[\da-f-]{36}/);
 });
 
 test('a token above 2^53 stays exact', async ({ open, gateway, name }) => {
@@ -42,8 +66,11 @@ test("another program's answer is no grant and no absent record, and no error sh
   for (const status of [200, 302, 403, 404, 500]) {
     let id;
     const url = await gateway(({ url, headers }) => {
-      id ??= url.split('/').pop();
-      return { status, body: JSON.stringify({ error: `${url} ${headers.authorization}` }) };
+      id ??= headers['claviger-request'];
+      return {
+        status,
+        body: JSON.stringify({ error: `${url} ${headers['claviger-request']} ${headers.authorization}` }),
+      };
     });
     const client = open(url, { password: 'sesame' });
     const errors = [
@@ -119,10 +146,12 @@ test('TLS, a client certificate and a password come from options or variables', 
   t.after(secure.kill);
   const tls = { tlsCa: `${dir}/ca.pem`, tlsCert: `${dir}/client.pem`, tlsKey: `${dir}/client-key.pem` };
   const lock = options => open(secure.url.replace('http', 'https'), options).withLock(name, lease => lease.valid);
-  for (const encoding of ['utf8', 'utf16le']) {
+  const fromWindows = async encoding => {
     writeFileSync(`${dir}/windows`, '\ufeff"pä:ss" \r\nnotes\r\n', encoding);
-    assert(await lock({ ...tls, passwordFile: `${dir}/windows` }));
-  }
+    return lock({ ...tls, passwordFile: `${dir}/windows` });
+  };
+  assert(await fromWindows('utf8'));
+  await assert.rejects(fromWindows('utf16le'), /is not UTF-8\. Save it/);
   const env = {
     CLAVIGER_URL: ' "127.0.0.1"\r',
     CLAVIGER_HTTP_PORT: secure.port,
@@ -132,10 +161,15 @@ test('TLS, a client certificate and a password come from options or variables', 
     CLAVIGER_TLS_CERT: tls.tlsCert,
     CLAVIGER_TLS_KEY: tls.tlsKey,
   };
+  // The exit lets the worker thread connect too.
   assert.equal(
-    await run(process.execPath, ['-e', "require('claviger').connect().withLock('a', () => console.log('held'))"], {
-      env,
-    }),
+    await run(
+      process.execPath,
+      ['-e', `require('claviger').connect().once('a', 'k').run(() => (console.log('held'), process.exit(0)))`],
+      {
+        env,
+      },
+    ),
     'held',
   );
   await assert.rejects(lock({ ...tls, password: 'wrong' }), AccessDeniedError);
@@ -154,6 +188,37 @@ test('TLS, a client certificate and a password come from options or variables', 
   assert.equal(await rotating.records.get(name), undefined);
 });
 
+test('a replaced client certificate is presented after a refusal', async ({ t, open, name }) => {
+  const dir = folder();
+  for (const each of ['old', 'new']) await command('certs', 'init', '--dir', `${dir}/${each}`, '127.0.0.1');
+  const read = file => readFileSync(`${dir}/${file}`);
+  const { fingerprint } = new X509Certificate(read('new/client.pem'));
+  const tls = {
+    cert: read('old/server.pem'),
+    key: read('old/server-key.pem'),
+    requestCert: true,
+    rejectUnauthorized: false,
+  };
+  const listener = createServer(tls, ({ socket }, response) =>
+    response
+      .writeHead(socket.getPeerCertificate().fingerprint === fingerprint ? 404 : 401)
+      .end('{"code": "no_record"}'),
+  );
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => listener.close().closeAllConnections());
+  const files = { tlsCa: `${dir}/old/ca.pem`, tlsCert: `${dir}/old/client.pem`, tlsKey: `${dir}/old/client-key.pem` };
+  const { records } = open(`https://127.0.0.1:${listener.address().port}`, files);
+  await assert.rejects(records.get(name), AccessDeniedError);
+  for (const file of ['client.pem', 'client-key.pem']) copyFileSync(`${dir}/new/${file}`, `${dir}/old/${file}`);
+  assert.equal(await records.get(name), undefined);
+});
+
+test('a slow address of a host gets a second before the next is tried', async ({ t, client, name }) => {
+  const connecting = t.mock.method(Socket.prototype, 'connect');
+  await client.records.get(name);
+  assert.equal(connecting.mock.calls[0].arguments.flat()[0].autoSelectFamilyAttemptTimeout, 1000);
+});
+
 test('URLs are read as in Python, and a wrong setting is refused without its secret', async () => {
   const servers = url => parseUrl(url).servers.map(each => each.name + each.path);
   assert.deepEqual(servers('claviger://a:7654, [::1]'), ['a:3145/api/v1/', '[::1]:3145/api/v1/']);
@@ -169,8 +234,8 @@ test('URLs are read as in Python, and a wrong setting is refused without its sec
     ['a:7000', {}, /HTTP port/],
     ['http://a:70000', {}, /65535/],
     ['http://a', { tls: true }, /Write https/],
-    ['a', { passwordFile: 'sesame' }, /cannot be read/],
-    ['a', { password: 'sesame\nmore' }, /line break/],
+    ['localhost', { passwordFile: 'sesame' }, /cannot be read/],
+    ['localhost', { password: 'sesame\nmore' }, /line break/],
   ]) {
     assert.throws(
       () => connect(url, options),
@@ -184,6 +249,13 @@ const HANDLE = `claviger-handle.${'sesame'.repeat(13)}.0badcafe`;
 
 test('connect accepts a long host name, and leaves its lookup to the first call', async () => {
   await connect(`http://${'a'.repeat(64)}.invalid`).close();
+});
+
+test('a password goes to another host in plain text only on request', async () => {
+  const password = 'secret';
+  assert.throws(() => connect('localhost,lock1', { password }), /the password would go to lock1 in plain text/);
+  for (const url of ['lock1?tls=off', 'lock1?tls=on', 'http://lock1', '127.0.0.2,[::1],localhost'])
+    await connect(url, { password }).close();
 });
 
 test('no error repeats a secret that was passed in the wrong place', async ({ client, name }) => {

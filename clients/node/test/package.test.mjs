@@ -61,17 +61,23 @@ test('a tarball installs outside the checkout, for require, import and strict Ty
   for (const [name, output] of Object.entries(expected)) assert.match(await node(`${name}.mjs`), output);
 });
 
-test('bundles run without the package, and their errors keep their names and their classes', async ({ name }) => {
+test('bundles run without the package, and their errors keep their names and their classes', async ({
+  client,
+  name,
+}) => {
   const [cwd, target] = [await project(), folder()];
   writeFileSync(`${cwd}/required.cjs`, "exports.Busy = require('claviger').LockBusyError;");
   const contents = `import * as claviger from 'claviger';
     import { Busy } from './required.cjs';
     const client = claviger.connect(), name = '${name}';
-    process.on('warning', ({ message }) => console.log(/waits for itself/.test(message)));
+    process.on('warning', console.log);
     for (const [key, kind] of Object.entries(claviger))
       if (key.endsWith('Error') && (new kind('').name !== key || kind.name !== key)) console.log(key, 'is renamed');
     client.withLock(name, () => client.acquire(name, { timeoutMs: 1 }))
-      .catch(error => console.log(error.name, error instanceof Busy, error.stack.split(':')[0]));`;
+      .catch(error => console.log(error.name, error instanceof Busy, error.stack.split(':')[0]))
+      .then(() => client.withLock(name, () => client.acquire(name)).catch(error => console.log(error.code)))
+      .then(() => client.acquire('orders/\${id}').catch(error => console.log(error.name)))
+      .then(() => client.once(name, process.argv[2]).run(() => process.exit(0)));`;
   for (const [format, minify] of ['esm', 'cjs'].flatMap(each => [
     [each, false],
     [each, true],
@@ -79,9 +85,11 @@ test('bundles run without the package, and their errors keep their names and the
     const outfile = `${target}/bundle.${format[0] === 'e' ? 'mjs' : 'cjs'}`;
     await build({ stdin: { contents, resolveDir: cwd }, bundle: true, platform: 'node', format, minify, outfile });
     assert.equal(
-      await run(process.execPath, [outfile], { cwd: target, env }),
-      'true\nLockBusyError true LockBusyError',
+      await run(process.execPath, [outfile, format + minify], { cwd: target, env }),
+      'LockBusyError true LockBusyError\ndeadlock\nRangeError',
     );
+    // Only the worker thread can have recorded this success.
+    assert.equal((await client.once(name, format + minify).run(assert.fail)).ran, false);
   }
 });
 

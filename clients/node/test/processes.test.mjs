@@ -1,31 +1,7 @@
 // Behaviour that needs a process of its own: its exit, its clocks and its limits.
 import assert from 'node:assert/strict';
-import { folder, server, start, test, until } from './servers.mjs';
-
-function program(name, code, { first = '', env } = {}) {
-  const text = `${first}
-    import assert from 'node:assert/strict';
-    import { once } from 'node:events';
-    import { setTimeout as sleep } from 'node:timers/promises';
-    const client = (await import('claviger')).connect(), name = '${name}';
-    ${code}`;
-  const words = [
-    '-c',
-    'ulimit -n 128 && exec "$@"',
-    '-',
-    process.execPath,
-    '--expose-gc',
-    '--input-type=module',
-    '-e',
-    text,
-  ];
-  return start('sh', words, { CLAVIGER_URL: server.url, ...env });
-}
-
-async function outputOf(child) {
-  assert.equal((await child.ended)[0], 0, child.output);
-  return child.output;
-}
+import { outputOf, program } from './programs.mjs';
+import { folder, server, test, until } from './servers.mjs';
 
 test('an idle client leaves nothing that keeps the process alive', async ({ name }) => {
   const code = `await client.withLock(name, () => sleep(200));
@@ -54,6 +30,11 @@ test('a dropped lease is reported, and released when the process has nothing lef
   assert.deepEqual((await server.state(name)).holders, []);
 });
 
+test('a lease that outlasts its client does not keep the process alive', async ({ name }) => {
+  await outputOf(program(name, 'await client.acquire(name); await client.close({ timeoutMs: 0 });'));
+  assert.deepEqual((await server.state(name)).holders, []);
+});
+
 test('S7 a suspended machine finds its validity ended', async ({ name }) => {
   const first = 'let slept = 0; const real = Date.now; Date.now = () => real() + slept;';
   await outputOf(
@@ -67,44 +48,33 @@ test('fake timers move the period of a job, and spare a lease', async ({ name })
     const job = client.oncePer(name, 'day');
     assert.equal((await job.run(() => mock.timers.tick(86_400_000))).key, '2019-12-31');
     assert.equal(job.key, '2020-01-01');`;
-  assert.match(await outputOf(program(name, code, { env: { TZ: 'Pacific/Marquesas' } })), /not the zone of the host/);
+  await outputOf(program(name, code, { env: { TZ: 'Pacific/Marquesas' } }));
 });
 
 test('L6 more waiters than files keep their order, and starve no holder', async ({ name }) => {
   const code = `const order = [], numbers = [...Array(160).keys()], { signal } = new AbortController();
     const leases = await Promise.all(numbers.map(each => client.acquire(name + each)));
-    const waiting = await client.withLock(name, async () => {
+    const { started: waiting } = await client.withLock(name, async () => {
       const started = numbers.flatMap(each => [
         client.withLock(name, () => order.push(each), { signal }),
         client.withLock(name + each, () => {}, { signal }),
       ]);
-      return sleep(4200, started);
+      return sleep(4200, { started });
     }, { ttlMs: 4000 });
     await Promise.all([...waiting, ...leases.map(lease => lease.release())]);
     assert.deepEqual(order, numbers);`;
   assert.equal(await outputOf(program(name, code)), '');
 });
 
-test('synchronous steps of less than half the ttl cost no lock, and a long block costs no call', async ({ name }) => {
-  const first = `const block = ms => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-    async function steps(lease, pause) {
-      for (let step = 0; step < 3; step++) {
-        block(2400);
-        await new Promise(pause);
-        lease.check();
-      }
-    }`;
+test('a long block of the event loop costs no call', async ({ name }) => {
   const programs = [
-    'await client.withLock(name, lease => steps(lease, setImmediate), { ttlMs: 6000 });',
-    'await client.withLock(name, lease => steps(lease, setTimeout), { ttlMs: 6000 });',
-    "await client.once(name, 'v1', { ttlMs: 6000 }).run(({ lease }) => steps(lease, setImmediate));",
     `const lease = client.tryAcquire(name);
      block(5500);
      await (await lease).release();`,
     `const released = (await client.acquire(name)).release();
      block(5500);
      await released;`,
-  ].map((code, index) => program(`${name}/${index}`, code, { first, env: { CLAVIGER_CONNECT_TIMEOUT: '60s' } }));
+  ].map((code, index) => program(`${name}/${index}`, code));
   for (const child of programs) assert.equal(await outputOf(child), '');
 });
 
@@ -141,14 +111,4 @@ test('connect without its settings only warns, and each call looks again', async
     await mounted.close();`;
   const output = await outputOf(program(name, code, { env: { CLAVIGER_URL: '' } }));
   assert.match(output, /Warning: no server is named.*Warning: passwordFile names a file/s);
-});
-
-test('only an exit with status 0 before the success of a job warns', async ({ name }) => {
-  const job = (index, rest) => program(`${name}/${index}`, `await client.once(name, 'k').run${rest};`);
-  for (const [index, task] of ['(() => process.exit(0))', '(() => void setImmediate(process.exit))'].entries())
-    assert.match(await outputOf(job(index, task)), /ClavigerWarning: the process exits with status 0 before the job/);
-  assert.equal(await outputOf(job(2, '(() => {}); process.exit(0)')), '');
-  assert.equal(await outputOf(job(3, '(assert.fail).catch(() => process.exit(0))')), '');
-  const failed = job(4, '(() => process.exit(3))');
-  assert.deepEqual([(await failed.ended)[0], failed.output], [3, '']);
 });

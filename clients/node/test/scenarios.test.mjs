@@ -58,8 +58,16 @@ function stepsFor(server, name, proxy, proxied, direct) {
   };
 }
 
+/** Returns nothing for a line of other callers. */
+function ownPart(line) {
+  const [, callers = 'node', rest] = /^\s*(?:\[(.*)\] )?(.*)/.exec(line);
+  return callers.split(' ').includes('node') ? rest : undefined;
+}
+
 for (const scenario of readFileSync(`${PACKAGE}/../scenarios.txt`, 'utf8').trim().split('\n\n').slice(1)) {
-  const [title, ...lines] = scenario.split('\n');
+  const [heading, ...lines] = scenario.split('\n');
+  const title = ownPart(heading);
+  if (!title) continue;
   test(title, async ({ t, name, open, faultProxy }) => {
     const server = scenario.includes('role=') ? await serveWithRoles(t) : shared;
     const proxy = await faultProxy(server);
@@ -71,8 +79,8 @@ for (const scenario of readFileSync(`${PACKAGE}/../scenarios.txt`, 'utf8').trim(
     const perform = async ([verb, ...words]) =>
       verb.endsWith('Error') ? assert.rejects(perform(words), { name: verb }) : steps[verb](...words);
     for (const line of [...lines, 'proxy heal', 'endHosts', 'end']) {
-      const [, callers = 'node', step] = /^\s*(?:\[(.*)\] )?(.*)/.exec(line);
-      if (!callers.split(' ').includes('node')) continue;
+      const step = ownPart(line);
+      if (!step) continue;
       await perform(step.split(' ')).catch(cause => Promise.reject(new Error(line, { cause })));
     }
   });

@@ -65,7 +65,7 @@ export function start(program, words, env = {}, cwd = PACKAGE) {
 /** Packs the package, installs it into a new project as the guide says, and returns that project. */
 export async function install(...others) {
   const [source, cwd] = [folder(), folder()];
-  for (const file of ['src', 'package.json', 'tsconfig.json', '.gitignore'])
+  for (const file of ['src', 'build.mjs', 'package.json', 'tsconfig.json', '.gitignore'])
     cpSync(`${PACKAGE}/${file}`, `${source}/${file}`, { recursive: true });
   symlinkSync(`${PACKAGE}/node_modules`, `${source}/node_modules`);
   await run('npm', ['pack', '--offline', '--pack-destination', cwd], { cwd: source });

@@ -78,10 +78,18 @@ test('after the time of a shutdown, only work that was told to stop has failed',
   await lease.release();
 });
 
-test('a lease that outlasts its client ends with its ttl', async ({ client, name }) => {
-  await client.acquire(name, { ttlMs: 2000 });
-  await client.close({ timeoutMs: 0 });
-  await server.has(name, 'holders', 0);
+test('a lease that outlasts its client is renewed until its release', async ({ open, name }) => {
+  const leases = [];
+  for (const abort of [false, true]) {
+    const client = open();
+    leases.push(await client.acquire(`${name}/${abort}`, { ttlMs: 3000 }));
+    await client.close({ timeoutMs: 0, abort });
+  }
+  await sleep(3500);
+  for (const lease of leases) {
+    assert.equal(await open().tryAcquire(lease.name), undefined);
+    await lease.release();
+  }
 });
 
 const TOLD_TO_STOP = { name: 'LockLostError', message: /told to stop: the client was closed/ };
@@ -134,12 +142,6 @@ test('abort spares a job and the locks that it may have taken, but not an older 
   assert.equal(text, 'true,false,false,false');
   for (const lease of [leader, younger]) await assert.rejects(lease.release(), TOLD_TO_STOP);
   await closed;
-});
-
-test('a lease that ignores an abort ends with its ttl', async ({ client, name }) => {
-  await client.acquire(name, { ttlMs: 2000 });
-  await client.close({ timeoutMs: 0, abort: true });
-  await server.has(name, 'holders', 0);
 });
 
 test('abort reaches a leader when the older job has ended, although a younger one runs', async ({ client, name }) => {

@@ -19,6 +19,7 @@ test('the times of the client fit those of the server, and each other', () => {
   assert(times.CLOSE_LEASES_MS + times.STEP_MS < JEST_HOOK && times.RELEASE_MS + times.STOP_WORK_MS < DOCKER_KILL);
   for (const ttl of [1000, 3000, times.DEFAULT_TTL_MS, 3_600_000]) {
     const [interval, valid] = [times.renewalIntervalMs(ttl), Math.min(0.98 * ttl, ttl - times.MARGIN_MS)];
+    assert(times.takeoverMs(ttl) + times.MARGIN_MS + 2 * times.renewalTimeoutMs(ttl) < valid, String(ttl));
     assert(interval + ttl / 2 < valid && interval + 3 * times.renewalTimeoutMs(ttl) < valid, String(ttl));
   }
 });

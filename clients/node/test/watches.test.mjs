@@ -33,37 +33,16 @@ test('W1 a watch of locks shows each grant and its end', async ({ client, name }
   const second = await waiting;
   for (const watch of watches) {
     const changes = [];
-    while (changes.length < 5) changes.push(await next(watch));
-    // The server first keeps the lock ready for a waiter, under a token of its own.
+    while (changes.length < 3) changes.push(await next(watch));
     assert.deepEqual(
       changes.map(each => each.cause ?? each.type),
-      ['released', 'granted', 'handed_off', 'granted', 'released'],
+      ['released', 'granted', 'released'],
     );
     assert.deepEqual(
-      [0, 3, 4].map(index => changes[index].holder),
+      changes.map(each => each.holder),
       [holderOf(first), second, second],
     );
   }
-});
-
-test('W1 on an older server, each difference gives a snapshot', async ({ client, open, gateway, name }) => {
-  const old = open(await gateway(({ url }, forward) => (url.includes('/changes?') ? { status: 404 } : forward())));
-  const watches = [
-    old.records.watch(name),
-    old.records.watchKey(`${name}/a`),
-    old.watchPrefix(name),
-    old.watch(`${name}/a`),
-  ];
-  const states = async () => (await Promise.all(watches.map(next))).map(each => each.records ?? each.holders);
-  assert.deepEqual(await states(), [[], [], [], []]);
-  await client.records.put(`${name}/a`, 'ä');
-  const record = await client.records.get(`${name}/a`);
-  await client.withLock(`${name}/a`, async ({ name, token }) => {
-    const holder = { name, token, permits: 1, label: 'the test' };
-    assert.deepEqual(await states(), [[record], [record], [holder], [holder]]);
-  });
-  await client.records.delete(record.key);
-  assert.deepEqual(await states(), [[], [], [], []]);
 });
 
 test('a waiting watch ends with its signal, its iterator or its client', async ({ client, name }) => {

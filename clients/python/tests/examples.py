@@ -9,14 +9,13 @@ import sys
 import pytest
 from servers import LIMIT, PACKAGE, ROOT, environment
 
-FILES = {"python": "example.py", "sh": "example.sh", "go": "lock.go"}
+FILES = {"python": "example.py", "sh": "lock.sh", "go": "lock.go"}
 TOOLS = {"python": [sys.executable], "sh": ["sh", "curl", "jq", "setsid", "timeout"], "go": ["go"]}
 JOB = '#!/bin/sh\necho "step 0 with token $CLAVIGER_TOKEN"\nread -r status\nexit "$status"\n'
 
 
-def blocks(language):
-    page = "docs/python.md" if language == "python" else "docs/reference/languages.md"
-    return re.findall(f"```{language}\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.DOTALL)
+def blocks():
+    return re.findall("```python\n(.*?)```", (ROOT / "docs/python.md").read_text(encoding="utf-8"), re.DOTALL)
 
 
 def prepare(language, folder):
@@ -24,10 +23,10 @@ def prepare(language, folder):
     for tool in TOOLS[language]:
         if not shutil.which(tool):
             pytest.skip(f"there is no {tool}")
-    if language == "go":
-        shutil.copy(ROOT / "examples/http" / FILES[language], folder)
+    if language == "python":
+        (folder / FILES[language]).write_text(blocks()[0])
     else:
-        (folder / FILES[language]).write_text(blocks(language)[0])
+        shutil.copy(ROOT / "examples/http" / FILES[language], folder)
     (folder / "job.sh").write_text(JOB)
     (folder / "job.sh").chmod(0o755)
     command = [TOOLS[language][0], FILES[language]]

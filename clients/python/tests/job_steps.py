@@ -3,10 +3,12 @@
 import datetime
 import json
 import queue
+import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 import claviger
-from servers import LIMIT, until
+from claviger import _occurrences
+from servers import LIMIT, python, until
 
 ENDS = {
     ZeroDivisionError: "failed",
@@ -14,17 +16,45 @@ ENDS = {
     claviger.AttemptsExhaustedError: "exhausted",
     claviger.LockBusyError: "busy",
     claviger.UnavailableError: "unavailable",
+    ValueError: "refused",
 }
+BEFORE_EXIT = {
+    "own": "pass",
+    "signal": "signal.signal(signal.SIGTERM, lambda *_: sys.exit(0)); signal.raise_signal(signal.SIGTERM)",
+    "close": "client.close(timeout=0)",
+    "loss": "print('began'); attempt.lease.lost.wait()",
+}
+NIGHTLY = "0 3 * * *"
+
+
+def millis(time):
+    return int(1000 * time.timestamp())
+
+
+def key_of(time):
+    return f"{time.astimezone(datetime.UTC):%Y-%m-%dT%H:%MZ}"
+
+
+def times_of(schedule, start):
+    end = millis(start) + 86_400_000
+    return {"schedule": schedule, "zone": "", "scheduled_ms": millis(start), "next_ms": end, "due_ms": end + 300_000}
 
 
 class Host:
     """One call of a job. Its task runs until it gets the result for which it waits."""
 
-    def __init__(self, client, job, thread):
+    def __init__(self, client, name, make_job, threads, given):
         self.client, self.attempts, self.succeeds = client, [], queue.SimpleQueue()
-        self.call = thread.submit(job.run, self._task)
+        self._name, self._threads, self._given = name, threads, given
+        self.call = threads.submit(lambda: make_job().run(self._task))
 
     def _task(self, attempt):
+        if "nested" in self._given:
+            timeout = {"timeout": float(self._given["nested"])} if self._given["nested"] else {}
+            return self.client.lock(self._name, **timeout).acquire()
+        return self._threads.submit(self._work, attempt) if "returning" in self._given else self._work(attempt)
+
+    def _work(self, attempt):
         self.attempts.append(attempt.number)
         if not self.succeeds.get():
             raise ZeroDivisionError
@@ -34,21 +64,67 @@ class JobSteps:
     def __init__(self, server, proxy, direct, name):
         self.server, self.proxy, self.direct, self.name = server, proxy, direct, name
         self._hosts, self._threads, self._key = {}, ThreadPoolExecutor(8), None
-        self._noon = datetime.timezone(datetime.timedelta(hours=12 - datetime.datetime.now(datetime.timezone.utc).hour))
+        self._noon = datetime.timezone(datetime.timedelta(hours=12 - datetime.datetime.now(datetime.UTC).hour))
 
     def start(self, who, *words):
-        given = dict(word.split("=") for word in words if word != "daily")
-        password = given.pop("role", self.server.password)
-        options = {key: datetime.timedelta(seconds=float(value)) for key, value in given.items()}
+        given = dict(word.partition("=")[::2] for word in words)
+        password = given.get("role", self.server.password)
+        options = {key: datetime.timedelta(seconds=float(given[key])) for key in ("timeout", "ttl", "keep") if key in given}
         if "attempts" in given:
             options["attempts"] = int(given["attempts"])
         client = claviger.connect((self.proxy if who < "X" else self.server).url, password=password)
-        if "daily" in words:
-            job = client.once_per(self.name, "day", zone=self._noon, **options)
+
+        def make_job():
+            if "nightly" in given:
+                times = _occurrences.at(self._night(0), self._night(1))
+                job = claviger.Once(client.lock(self.name), client._contexts, _occurrences.of_crontab(NIGHTLY, self._noon, times), 3)
+            elif "daily" in given:
+                job = client.once_per(self.name, "day", zone=self._noon, **options)
+            else:
+                job = client.once(self.name, given.get("key", "k"), **options)
+            self._key = self._key or job.key
+            return job
+
+        self._hosts[who] = Host(client, self.name, make_job, self._threads, given)
+
+    def earlier(self, state, kind, days=0):
+        ahead = datetime.timedelta(hours=2 if kind in ("east", "dawn") else 0)
+        began = self._night(int(days)) - ahead
+        if kind in ("daily", "dawn"):
+            self._key, times = began.date().isoformat(), times_of("day", began.replace(hour=0))
         else:
-            job = client.once(self.name, "k", **options)
-        self._key = self._key or job.key
-        self._hosts[who] = Host(client, job, self._threads)
+            offset = int((began.utcoffset() + ahead).total_seconds())
+            self._key, times = key_of(began), {**times_of("" if kind == "own" else NIGHTLY, began), "offset_s": offset}
+        run = self._put(self._key, state=state, attempts=1, host="other", token=1, started_ms=millis(began), **times)
+        self._put(" ", run_key=self._key, run=run)
+
+    def announced(self):
+        night = self._night(-1)
+        self._put("  ", key=key_of(night), host="other", declared="true", started_ms=millis(night), **times_of(NIGHTLY, night))
+
+    def _night(self, days):
+        return datetime.datetime.now(self._noon).replace(hour=3, minute=0, second=0, microsecond=0) + datetime.timedelta(days)
+
+    def _put(self, record, **fields):
+        value = urllib.parse.urlencode({"format": 1, **fields})
+        self.direct.records.put(f".claviger/once/{self.name}/{record}", value, ttl=86400)
+        return value
+
+    def exit(self, status, cause="own"):
+        self._key = "k"
+        code = f"""
+            client = claviger.connect(sys.argv[1], connect_timeout={LIMIT})
+            def task(attempt):
+                {BEFORE_EXIT[cause]}
+                sys.exit({status})
+            client.once(sys.argv[2], "k").run(task)
+        """
+        with python(code, self.server.url, self.name, first="import signal") as child:
+            if cause == "loss":
+                assert child.stdout.readline() == "began\n"
+                self.server.revoke(self.name)
+            errors = child.communicate(timeout=LIMIT)[1]
+            assert child.returncode == int(status), errors
 
     def running(self, who, number):
         host = self._hosts[who]
@@ -63,7 +139,9 @@ class JobSteps:
 
     def ends(self, who, how):
         call = self._hosts[who].call
-        assert how == (ENDS.get(type(call.exception(LIMIT))) or ("ran" if call.result().ran else "skipped"))
+        failure = call.exception(LIMIT)
+        word = failure.code if type(failure) is claviger.RejectedError else ENDS.get(type(failure))
+        assert how == (word or ("ran" if call.result().ran else "skipped"))
 
     def close(self, who):
         self._hosts[who].client.close()

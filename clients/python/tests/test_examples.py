@@ -1,4 +1,4 @@
-"""Runs examples/http, and the code blocks of docs/reference/languages.md and docs/python.md."""
+"""Runs examples/http, and the code blocks of docs/python.md."""
 
 import os
 import re
@@ -65,7 +65,7 @@ def test_at_a_terminal_the_job_of_the_script_reads_an_answer_and_stops_at_ctrl_c
     child = 'trap "" TERM; read -r answer; echo "$answer"; sleep 100; echo finished'
     (tmp_path / "job.sh").write_text(f"#!/bin/sh\nsh -c '{child}'\necho finished\n")
     keyboard, terminal = os.openpty()
-    command = ["env", "--default-signal=INT", "setsid", "--ctty", "sh", "example.sh"]
+    command = ["env", "--default-signal=INT", "setsid", "--ctty", "sh", "lock.sh"]
     variables = environment(LOCKS=server.url)
     with subprocess.Popen(command, cwd=tmp_path, env=variables, stdin=terminal, stdout=subprocess.PIPE) as process:
         os.write(keyboard, b"yes\n")
@@ -94,7 +94,7 @@ def test_the_limit_and_the_semaphore(server, start):
 
 
 def test_the_one_time_job(server, start):
-    outputs = [start(blocks("python")[2], CLAVIGER_URL=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
+    outputs = [start(blocks()[2], CLAVIGER_URL=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
     assert outputs == ["migrated here\n", "migrated before\n"]
 
 

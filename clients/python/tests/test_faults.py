@@ -7,7 +7,7 @@ import time
 
 import claviger
 import pytest
-from claviger import _invocation
+from claviger import _invocation, _patrol, _renewals
 from claviger._store import RecordStore
 from servers import LIMIT, Server, command, reserved_port, until
 
@@ -18,6 +18,26 @@ def test_S7_a_suspended_machine_finds_its_validity_ended(client, name, monkeypat
         resumed.setattr(time, "time", lambda: now() + 31)
         assert lease.lost
     assert not lease.valid
+
+
+def test_S7_after_a_suspension_all_of_many_locks_signal_their_loss(client, name, monkeypatch):
+    monkeypatch.setattr(_patrol, "_CHECKS_PER_ROUND", 0)
+    lost, now = [], time.time
+    leases = [client.lock(f"{name}/{number}", ttl=30, on_lost=lost.append).acquire() for number in range(3)]
+    patrol = client._contexts.current().patrol
+    until(lambda: patrol._skew and len(patrol._checks) == len(leases))
+    for each in list(patrol._checks):
+        each.__self__._timer.cancel()  # As if it stood still.
+    with monkeypatch.context() as resumed:
+        resumed.setattr(time, "time", lambda: now() + 31)
+        until(lambda: len(lost) == len(leases))
+
+
+def test_a_lock_is_renewed_if_its_first_check_overtakes_the_start(client, name, monkeypatch):
+    start = _renewals.LeaseRenewer.start
+    monkeypatch.setattr(_renewals.LeaseRenewer, "start", lambda renewer: (renewer._check(), start(renewer)))
+    with client.lock(name, timeout=LIMIT) as lease:
+        assert lease.valid
 
 
 def test_K4_an_error_says_whether_the_write_perhaps_happened(client, proxy, name):
@@ -83,7 +103,7 @@ def away(proxy, monkeypatch):
 
 
 def _times(gap):
-    now = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0)
+    now = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
     return now, now + datetime.timedelta(seconds=gap)
 
 
@@ -91,10 +111,10 @@ def test_O21_a_scheduled_start_outlasts_an_outage(away, proxy, name, threads, ca
     async def work(attempt):
         return attempt.key
 
-    jobs = [away.once_at(name, *_times(3600)), away.once_per(name + "a", "month", zone=datetime.timezone.utc)]
+    jobs = [away.once_at(name, *_times(3600)), away.once_per(name + "a", "month", zone=datetime.UTC)]
     runs = [threads.submit(jobs[0].run, lambda attempt: attempt.key), threads.submit(asyncio.run, jobs[1].run_async(work))]
     until(lambda: caplog.text.count("goes on trying") == 2)
-    assert caplog.text.count("give the job timeout=") == 2
+    assert caplog.text.count("give the job timeout=") == 1
     proxy("heal")
     assert [each.result(LIMIT).text for each in runs] == [job.key for job in jobs]
 
@@ -106,21 +126,19 @@ def test_O21_a_start_gives_up_at_its_next_time_after_an_hour_or_at_a_limit(away,
         assert ("outlast_outages=True" in str(failure)) == names_option
 
     fails(away.once_at(name, *_times(1)))
-    fails(away.once_at(name, *_times(3600), timeout=3600), names_option=True)
+    fails(away.once_per(name, "month", timeout=1), names_option=True)
     fails(away.once_at(name, *_times(1), timeout=3600, outlast_outages=True))
     fails(away.once(name, "v1"))
-    for limit in {"connect_timeout": 0.05}, {"reconnect_timeout": 45.0}:
-        fails(claviger.connect(proxy.url, **limit).once_at(name, *_times(3600)), names_option=True)
     monkeypatch.setattr(_invocation, "MAX_OUTAGE", 0.1)
     fails(away.once_at(name, *_times(3600)))
     fails(away.once(name, "v1", outlast_outages=True))
 
 
-def test_O21_the_option_outlasts_an_outage_beyond_all_timeouts(client, proxy, name, run, threads, caplog):
+def test_O21_a_scheduled_time_and_the_option_outlast_an_outage_beyond_all_timeouts(client, proxy, name, run, threads, caplog):
     proxy("refuse")
     options = {"timeout": 0.01, "outlast_outages": True}
     with claviger.connect(proxy.url, connect_timeout=0.05) as away, client.lock(name):
-        jobs = [away.once(name + "a", "k", **options), away.once_at(name + "b", *_times(3600), **options)]
+        jobs = [away.once(name + "a", "k", **options), away.once_at(name + "b", *_times(3600), timeout=0.01)]
         calls = [threads.submit(run, job, lambda _: None) for job in jobs]
         busy = threads.submit(run, away.once(name, "k", **options), pytest.fail)
         until(lambda: caplog.text.count("goes on trying") == 3)
@@ -157,17 +175,17 @@ def test_O3_an_outage_before_the_task_uses_no_attempt(client, name, monkeypatch)
 
 def test_O3_a_job_does_not_start_if_its_summary_shows_that_the_lock_is_lost(client, name, monkeypatch):
     def refusing(store, key, *more, put=RecordStore.put):
+        if key.endswith("/ "):
+            grants.add(more[-1])
         if key.endswith("/ ") and not events:
             events.append("refused")
             raise claviger.LockLostError("the guard is not held")
         return put(store, key, *more)
 
-    events = []
+    events, grants = [], set()
     monkeypatch.setattr(RecordStore, "put", refusing)
-    job = client.once_at(name, *_times(3600), attempts=1, timeout=60)
-    with pytest.raises(claviger.LockLostError):
-        job.run(lambda attempt: events.append("started"))
-    assert job.run(lambda attempt: str(attempt.number)).text == "1" and events == ["refused"]
+    client.once_at(name, *_times(3600), attempts=1).run(lambda attempt: events.append((attempt.number, len(grants))))
+    assert events == ["refused", (1, 2)]
 
 
 def test_short_locks_open_no_connections_of_their_own(client, name, monkeypatch):

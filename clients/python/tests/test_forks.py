@@ -73,7 +73,7 @@ def test_O1_a_child_of_a_task_records_nothing(client, server, name, start, end_o
 
 def test_I1_a_child_neither_has_nor_releases_the_item_of_its_parent(server, name, start):
     code = """
-        pool = claviger.connect(sys.argv[1]).pool(sys.argv[2], ["a", "b"], ttl=3600)
+        pool = claviger.connect(sys.argv[1]).pool(sys.argv[2], ["a", "b"], ttl=LONG_TTL)
         with pool as lease:
             if os.fork() == 0:
                 print(lease.valid)

@@ -1,9 +1,7 @@
-"""Django's transactions, the decorators of task queues, and the schedules of APScheduler and Celery."""
+"""The decorators of task queues, and the schedules of APScheduler and Celery."""
 
-import contextlib
+import concurrent.futures
 import datetime
-import sys
-import types
 import uuid
 import warnings
 from zoneinfo import ZoneInfo
@@ -11,22 +9,10 @@ from zoneinfo import ZoneInfo
 import claviger
 import freezegun
 import pytest
-from claviger import _transactions
 from claviger.testing import MemoryServer
+from servers import LIMIT, until
 
 pytestmark = pytest.mark.recipe
-
-VIEW_WITH_THREE_DECORATORS = """
-import claviger, shop
-from django.db import transaction
-from django.http import JsonResponse
-
-@transaction.non_atomic_requests
-@claviger.connect(lazy=True).lock("account/{number}", template=True, timeout=2)
-@transaction.atomic
-def deposit(request, number):
-    return JsonResponse({"balance": shop.deposit(number)})
-"""
 
 
 @pytest.fixture
@@ -41,143 +27,13 @@ def client(memory):
 
 
 @pytest.fixture(scope="module")
-def django(tmp_path_factory):
+def django():
     import django
     from django.conf import settings
 
-    folder, sqlite = tmp_path_factory.mktemp("django"), {"ENGINE": "django.db.backends.sqlite3"}
-    settings.configure(
-        ROOT_URLCONF="urls",
-        ALLOWED_HOSTS=["*"],
-        DATABASES={
-            "default": {**sqlite, "NAME": folder / "default", "ATOMIC_REQUESTS": True},
-            "other": {**sqlite, "NAME": folder / "other"},
-        },
-    )
+    settings.configure()
     django.setup()
-    import django.db.transaction
-
     return django
-
-
-@pytest.fixture
-def warned(caplog):
-    """Returns and forgets the warnings about transactions."""
-
-    def messages():
-        found = [each.getMessage() for each in caplog.records if each.name == "claviger.transactions"]
-        caplog.clear()
-        return found
-
-    _transactions._reported.clear()
-    return messages
-
-
-def test_the_view_of_the_guide_commits_under_its_lock(django, client, memory, warned, monkeypatch):
-    from django.test import Client
-    from django.urls import path
-
-    def deposit(number):
-        django.db.transaction.on_commit(lambda: commits.append(memory.is_held(f"account/{number}")))
-        return django.db.connection.in_atomic_block
-
-    def careless(request, number):
-        with client.lock(f"account/{number}"):
-            return django.http.JsonResponse({"balance": deposit(number)})
-
-    commits, views = [], {"__name__": "views"}
-    monkeypatch.setattr(claviger, "connect", lambda **_: client)
-    monkeypatch.setitem(sys.modules, "shop", types.SimpleNamespace(deposit=deposit))
-    exec(VIEW_WITH_THREE_DECORATORS, views)
-    monkeypatch.setitem(sys.modules, "urls", urls := types.ModuleType("urls"))
-    urls.urlpatterns = [path("guide/<int:number>", views["deposit"]), path("careless/<int:number>", careless)]
-    assert Client().post("/guide/7").json() == {"balance": True} and commits == [True] and warned() == []
-    for number in 7, 8:
-        Client().post(f"/careless/{number}")
-    (message,) = warned()
-    assert commits == [True, False, False]
-    assert all(each in message for each in ("'account/7'", __file__, "non_atomic_requests"))
-
-
-def test_each_end_inside_a_transaction_gets_a_warning(django, client, warned):
-    from asgiref.sync import async_to_sync
-
-    @async_to_sync
-    async def coroutine():
-        async with client.lock("coroutine"):
-            pass
-
-    def failing():
-        with contextlib.suppress(KeyError), client.lock("failing"):
-            raise KeyError
-
-    def by_hand():
-        (lock := client.lock("by hand")).acquire()
-        lock.release()
-
-    ends = [
-        client.lock("decorated")(lambda: None),
-        client.lock("skipping").skip_if_taken(lambda: None),
-        client.pool("pool", ["a"])(lambda: None),
-        lambda: client.lock("lease").acquire().release(),
-        lambda: client.once("job", "v1").run(lambda _: None),
-        *(coroutine, failing, by_hand),
-    ]
-    for end in ends:
-        end()
-        assert warned() == []
-        django.db.transaction.atomic(using="other")(end)()
-        (message,) = warned()
-        assert "transaction of the database 'other'" in message
-
-
-def test_the_safe_orders_get_no_warning(django, client, warned):
-    import asyncio
-
-    from asgiref.sync import sync_to_async
-    from django.test import TestCase
-
-    atomic = django.db.transaction.atomic
-
-    async def view():
-        async with client.lock("a"):
-            await sync_to_async(atomic(lambda: None))()
-
-    class Test(TestCase):
-        def runTest(self):
-            client.lock("a")(atomic(lambda: None))()
-            seen.append(warned())
-            atomic(client.lock("a")(lambda: None))()
-            seen.append(len(warned()))
-
-    asyncio.run(view())
-    client.once("job", "v1").run(atomic(lambda _: None))
-    with atomic():
-        django.db.transaction.on_commit(client.lock("a").acquire().release)
-    seen = []
-    Test.setUpClass()
-    try:
-        Test().debug()
-    finally:
-        Test.tearDownClass()
-        Test.doClassCleanups()
-    assert seen == [[], 1]
-
-
-def test_a_transaction_without_autocommit_counts_until_its_commit(django, client, warned):
-    connection = django.db.connection
-    connection.cursor().execute("CREATE TABLE invoice (id int)")
-    connection.set_autocommit(False)
-    try:
-        for commits in True, False:
-            with client.lock("a"):
-                connection.cursor().execute("INSERT INTO invoice VALUES (1)")
-                if commits:
-                    connection.commit()
-            assert len(warned()) == (0 if commits else 1)
-    finally:
-        connection.rollback()
-        connection.set_autocommit(True)
 
 
 def test_a_lock_above_the_decorator_of_a_queue_says_so(django, client):
@@ -210,7 +66,7 @@ def test_a_lock_above_the_decorator_of_a_queue_says_so(django, client):
             BackgroundScheduler(timezone="UTC").scheduled_job("cron"),
             fastapi.FastAPI().get("/"),
         ):
-            with pytest.warns(UserWarning, match="without the lock"):
+            with pytest.raises(TypeError, match="without the lock"):
 
                 @decorator
                 @task
@@ -283,7 +139,7 @@ def schedules(hour, minute):
     ("now", "planned", "following"),
     [
         ("2026-03-26T02:00:00", "2026-03-26T02:00", "2026-03-27T02:00"),
-        ("2026-03-27T01:59:59.9", "2026-03-26T02:00", "2026-03-27T02:00"),
+        ("2026-03-27T01:59:54.9", "2026-03-26T02:00", "2026-03-27T02:00"),
         ("2026-03-27T02:09:59.5", "2026-03-27T02:00", "2026-03-30T01:00"),
         ("2026-03-29T12:00:00", "2026-03-27T02:00", "2026-03-30T01:00"),
         ("2026-10-26T01:30:00", "2026-10-23T01:00", "2026-10-26T02:00"),
@@ -296,12 +152,35 @@ def test_O7_the_planned_times_leave_out_jitter_and_days_off(now, planned, follow
     assert schedule.jitter == 60 and schedule.triggers[0].jitter == 60
 
 
+def test_O7_a_start_on_a_slow_clock_belongs_to_the_time_of_celerys_beat():
+    with freezegun.freeze_time("2026-03-27T01:59:59.97"):
+        assert [claviger.planned_times(each)[0].day for each in schedules(3, 0)] == [27, 26, 26]
+
+
+def test_a_redelivered_task_waits_for_the_ttl_of_its_dead_predecessor(client, memory, threads):
+    import celery
+
+    helper = client.lock("a", ttl=600).skip_if_taken(lambda: "done")
+
+    @celery.Celery(set_as_current=False).task(bind=True)
+    def task(self):
+        self.request.delivery_info = {"redelivered": True}
+        return helper()
+
+    with memory.connect().lock("a"):
+        result = threads.submit(task.apply)
+        until(lambda: memory.waiters("a"))
+        memory.advance(500)
+        assert not concurrent.futures.wait([result], 0.5).done
+    assert result.result(LIMIT).get() == "done"
+
+
 def test_a_schedule_without_common_times_is_refused():
     from apscheduler.triggers.cron import CronTrigger
     from apscheduler.triggers.interval import IntervalTrigger
     from celery.schedules import schedule
 
-    begin = datetime.datetime(2020, 1, 1, 0, 7, tzinfo=datetime.timezone.utc)
+    begin = datetime.datetime(2020, 1, 1, 0, 7, tzinfo=datetime.UTC)
     assert claviger.planned_times(IntervalTrigger(hours=1, start_date=begin))[0].minute == 7
     with freezegun.freeze_time("2026-03-26T02:00:00.5"):
         for wrong in IntervalTrigger(hours=1), IntervalTrigger(hours=1, start_date=begin, jitter=5), schedule(60), 60:
@@ -309,7 +188,7 @@ def test_a_schedule_without_common_times_is_refused():
                 claviger.planned_times(wrong)
     with pytest.raises(ValueError, match="no planned time before now"):
         claviger.planned_times(CronTrigger(year=9000, timezone="UTC"))
-    with pytest.warns(UserWarning, match="jitter"):
+    with pytest.raises(ValueError, match="jitter"):
         claviger.planned_times(CronTrigger(minute="*", jitter=60, timezone="UTC"))
     last, following = claviger.planned_times(CronTrigger(year=2020, timezone="UTC"))
     assert (last.year, following - last) == (2020, datetime.timedelta(days=1))

@@ -15,7 +15,7 @@ DAY = 86400
 
 
 def text_of(seconds, pattern):
-    return datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc).strftime(pattern)
+    return datetime.datetime.fromtimestamp(seconds, datetime.UTC).strftime(pattern)
 
 
 def times(start, end, due):
@@ -25,10 +25,11 @@ def times(start, end, due):
 class Job:
     def __init__(self, client, name, now):
         self.client, self.name, self.now = client, name, now
-        self.runs, self.leases = {}, []
+        self.runs, self.leases, self.has_warning = {}, [], False
+        self.missed_runs, self.text = 0, ""
 
     def perform(self, verb, *words):
-        getattr(self, verb.replace("-", "_").replace("is", "is_"))(*words)
+        getattr(self, "is_" if verb == "is" else verb.replace("-", "_"))(*words)
 
     def run(self, minutes, state, *words):
         options = dict(word.partition("=")[::2] for word in words)
@@ -39,8 +40,27 @@ class Job:
         fields = {"schedule": "day", "zone": "UTC", **times(start, start + DAY, start + 2 * DAY), "started_ms": 1000 * start}
         self._write_run(text_of(start, "%Y-%m-%d"), fields, state, dict.fromkeys(words))
 
-    def keyed(self, key, state):
-        self._write_run(key, {"started_ms": self._millis(-10)}, state, {"by-hand": ""})
+    def keyed(self, key, state, *words):
+        self._write_run(key, {"started_ms": self._millis(-10)}, state, {"by-hand": "", **dict(word.split("=") for word in words)})
+
+    def failures(self, host, count):
+        attempt = {"key": "k", "attempt": 1, "host": host, "time_ms": self._millis(-5), "status": 1, "open": "true"}
+        self._write("     ", {"keep_ms": 1000 * DAY, **{f"{at}.{name}": value for at in range(int(count)) for name, value in attempt.items()}})
+
+    def gap(self, after, until, *words):
+        if "day" in words:
+            start, end = ((self.now // DAY + int(days)) * DAY for days in (after, until))
+            key, fields = text_of(start, "%Y-%m-%d"), {"schedule": "day", "zone": "UTC", **times(start, start + DAY, start + 2 * DAY)}
+        else:
+            key, fields = self._scheduled(after, dict.fromkeys(words))
+            end = self._scheduled(until, dict.fromkeys(words))[1]["scheduled_ms"] // 1000
+        self._write(f"      {fields['next_ms']}", {"key": key, **fields, "until_ms": 1000 * end})
+
+    def missed(self, count, *words):
+        self.missed_runs, self.text = int(count), " ".join(words)
+
+    def warns(self):
+        self.has_warning = True
 
     def summary(self):
         newest, successes = max(self.runs), [key for key, run in self.runs.items() if "state=succeeded" in run]
@@ -78,6 +98,7 @@ class Job:
         start, gap = self._millis(minutes) // 1000, 60 * int(options.get("gap", 60))
         start -= start % 3600 if "cron" in options else 0
         schedule = {"schedule": "0 * * * *", "zone": "UTC"} if "cron" in options else {"schedule": "", "zone": ""}
+        schedule.update({"schedule": options["schedule"].replace("_", " ")} if "schedule" in options else {})
         return text_of(start, "%Y-%m-%dT%H:%MZ"), {**schedule, **times(start, start + gap, start + gap + 300), "started_ms": 1000 * start}
 
     def _write_run(self, key, fields, state, options):
@@ -87,7 +108,9 @@ class Job:
             self.leases.append(self.client.lock(self.name).acquire())
         fields = {"state": state, "attempts": 1, "host": "web1", "token": self.leases[0].token if self.leases else 1, **fields}
         fields.update({"deadline_ms": self._millis(options["deadline"])} if "deadline" in options else {})
+        fields.update({"retry_ms": self._millis(options["retry"])} if "retry" in options else {})
         fields.update({"watched": "false"} if "unwatched" in options else {})
+        fields.update({"keep_ms": 60_000 * int(options["keep"])} if "keep" in options else {})
         self.runs[key] = urllib.parse.urlencode({"format": 1, **fields})
         if "copy" not in options:
             self._write(key, fields, None if "by-hand" in options else DAY)
@@ -109,12 +132,22 @@ def jobs(client, name):
 
 
 def test_O11_python_and_java_agree_on_each_case(client, server, name, jobs):
+    warned, cases = {job.name for job in jobs if job.has_warning}, {job.name: job for job in jobs}
+
     def of_python(*names):
-        return {job.name: (job.state, job.last_success is not None) for job in client.check_jobs(*names) if job.name.startswith(name)}
+        own = [job for job in client.check_jobs(*names) if job.name.startswith(name)]
+        assert {job.name for job in own if job.warnings} == warned
+        for job in own:
+            assert job.missed_runs == cases[job.name].missed_runs and cases[job.name].text in job.details, job
+        return {job.name: (job.state, job.last_success is not None) for job in own}
 
     def of_java(*names):
         found = json.loads(server.command("once", "check", "--json", *names).stdout)["jobs"]
         own = [job for job in found if job["name"].startswith(name)]
+        assert {job["name"] for job in own if job.keys() & {"troubled_hosts", "schedule_warning"}} == warned
+        for job in own:
+            case = cases[job["name"]]
+            assert sum(len(gap["keys"]) or 1 for gap in job["missed"]) == case.missed_runs and case.text in job["details"], job
         return {job["name"]: ("muted" if job["muted"] else job["state"], job["last_success"] is not None) for job in own}
 
     for check in of_java, of_python:
@@ -126,7 +159,7 @@ def test_O11_a_check_follows_a_job_from_its_absence_to_a_missed_run():
     with MemoryServer() as server:
         client = server.connect()
         assert [(job.name, job.state, job.needs_attention) for job in client.check_jobs()] == [("(all jobs)", "missing", True)]
-        client.once_per("archive", "week", zone=datetime.timezone.utc).run(lambda _: None)
+        client.once_per("archive", "week", zone=datetime.UTC).run(lambda _: None)
         report = client.once_per("report", "hour", record_error_messages=True)
         with pytest.raises(KeyError):
             report.run(lambda _: {}["sales"])
@@ -139,3 +172,18 @@ def test_O11_a_check_follows_a_job_from_its_absence_to_a_missed_run():
         assert overdue.state == "overdue" and overdue.details.startswith("no run since it was due at")
         with pytest.raises(TypeError, match="name"):
             client.check_jobs(["report"])
+
+
+def test_O47_a_start_records_the_runs_that_were_missed_or_have_failed():
+    with MemoryServer() as server:
+        client = server.connect()
+        report = client.once_per("report", "hour")
+        report.run(lambda _: None)
+        server.advance(3600)
+        with pytest.raises(KeyError):
+            report.run(lambda _: {}["sales"])
+        assert client.check_jobs()[0].missed_runs == 0
+        server.advance(7200)
+        report.run(lambda _: None)
+        [job] = client.check_jobs()
+        assert (job.state, job.missed_runs, job.needs_attention) == ("ok", 2, False)

@@ -3,9 +3,8 @@
 import asyncio
 import itertools
 import pickle
-import sys
 import threading
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta, UTC
 
 import claviger
 import pytest
@@ -62,7 +61,7 @@ def late(refusals, monkeypatch):
 
 
 def periodic(client, name="job", **options):
-    now = datetime.now(timezone.utc).replace(microsecond=0)
+    now = datetime.now(UTC).replace(microsecond=0)
     return client.once_at(name, now, now + DAY, **options)
 
 
@@ -96,7 +95,7 @@ def test_O28_a_periodic_success_is_tried_beyond_the_minute(client, late, threads
 def test_O28_the_option_gives_any_job_the_longer_tries(client, late, run, threads):
     late.failure = refusal("disk_full")
     with pytest.raises(claviger.RejectedError, match="outlast_outages=True") as raised:
-        run(periodic(client, "limited", timeout=60), lambda _: None)
+        run(client.once_per("limited", "month", timeout=0), lambda _: None)
     assert raised.value.code == "disk_full"
     call = threads.submit(run, client.once("job", "k", timeout=60, outlast_outages=True), lambda _: None)
     late.wait_for_more(call)
@@ -112,7 +111,7 @@ def test_O28_other_calls_and_other_refusals_keep_the_minute(client, late, monkey
         assert late.count == 1
 
     fails(client.once("keyed", "k"), OUTAGE)
-    fails(periodic(client, "limited", timeout=60), refusal("disk_full"))
+    fails(client.once_per("limited", "month", timeout=0), refusal("disk_full"))
     fails(periodic(client, "denied"), claviger.AccessDeniedError("no role", code="not_allowed"))
     fails(periodic(client, "lost"), claviger.LockLostError("the guard is not held"))
     monkeypatch.setattr("claviger._invocation.MAX_OUTAGE", 0)
@@ -131,7 +130,6 @@ def test_O28_a_shutdown_ends_the_longer_tries(client, late, threads, monkeypatch
     assert call.exception(LIMIT) is OUTAGE
 
 
-@pytest.mark.skipif(sys.version_info < (3, 10), reason="needs sys._current_exceptions")
 @pytest.mark.parametrize("signal", [KeyboardInterrupt, SystemExit])
 def test_O28_a_main_thread_that_waits_after_a_signal_ends_the_longer_tries(client, late, threads, signal):
     late.failure = OUTAGE
@@ -230,7 +228,7 @@ def test_O29_a_success_and_a_failure_expire_after_their_end(client, server):
         job.run(lambda _: 1 / 0)
     for reason in "&reason=ZeroDivisionError", "":
         server.advance(DAY / 2)
-        assert client.records.get(RUN).text.endswith("&watched=false&keep_ms=86400000" + reason)
+        assert client.records.get(RUN).text.endswith("&keep_ms=86400000" + reason)
         server.advance(DAY / 2)
         assert job.run(slow)
 
@@ -284,8 +282,6 @@ def test_O29_a_wrong_time_is_refused_and_a_likely_mistake_warns(client):
         client.once("job", "k", keep=90)
 
 
-def test_O29_a_pickle_keeps_the_time_and_an_older_one_has_none(client):
+def test_O29_a_pickle_keeps_the_time():
     remote = claviger.connect("http://127.0.0.1:1")
     assert pickle.loads(pickle.dumps(remote.once("job", "k", keep=DAY)))._keep_ms == 86_400_000
-    job = client.once("job", "k")
-    assert set(vars(job)) == {"_lock", "_shares", "_when", "_watched", "_attempts"} and job.run(lambda _: None)

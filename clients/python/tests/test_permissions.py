@@ -1,7 +1,8 @@
 """The roles and limits of an access file."""
 
 import pickle
-from datetime import datetime, timedelta, timezone
+from multiprocessing.reduction import ForkingPickler
+from datetime import datetime, timedelta, UTC
 
 import claviger
 import pytest
@@ -37,10 +38,17 @@ def test_S14_a_missing_role_is_never_busy_or_absent(connect):
             assert (denied.value.code, denied.value.maybe_applied) == ("not_allowed", False)
 
 
-def test_a_pickled_lock_keeps_its_identity(connect):
+def test_a_pickled_lock_has_its_readers_password_unless_multiprocessing_sends_it(connect, monkeypatch):
     with connect("worker") as client:
-        with pickle.loads(pickle.dumps(client.lock("jobs/pickled"))):
-            assert client.lock("jobs/pickled").try_acquire() is None
+        lock = client.lock("jobs/pickled")
+        assert b"worker" not in (data := pickle.dumps(lock))
+        with pytest.raises(claviger.AccessDeniedError):
+            pickle.loads(data).acquire()
+        with pickle.loads(ForkingPickler.dumps(lock)):
+            assert lock.try_acquire() is None
+        monkeypatch.setenv("CLAVIGER_PASSWORD", "worker")
+        with pickle.loads(data):
+            assert lock.try_acquire() is None
 
 
 def test_S14_the_role_lock_is_enough_for_a_job(connect):
@@ -67,7 +75,7 @@ def test_O13_the_role_lock_is_enough_for_the_summary_of_a_job(connect):
 
 
 def _at(client, name, **options):
-    scheduled = datetime(2020, 1, 1, tzinfo=timezone.utc)
+    scheduled = datetime(2020, 1, 1, tzinfo=UTC)
     return client.once_at(name, scheduled, scheduled + timedelta(days=1), **options)
 
 

@@ -10,7 +10,7 @@ import sys
 
 import claviger
 import pytest
-from servers import LIMIT, PACKAGE, environment, recipe, reserved_port, until
+from servers import LIMIT, PACKAGE, ROOT, environment, recipe, reserved_port, until
 
 pytestmark = pytest.mark.recipe
 
@@ -161,6 +161,27 @@ def test_celery_reports_once_for_two_beats_and_finishes_after_term(run, client, 
     assert worker.wait(LIMIT) == 0 and notes() == "report\nreported\n"
     assert runs(client) == [before.strftime("%Y-%m-%dT03:00Z")]
     assert "state=succeeded" in client.records.get(f".claviger/once/report/{runs(client)[0]}").text
+
+
+def test_the_task_of_the_guide_for_django_pays_once(start):
+    project = f"""
+import django, sys
+sys.path.append({str(ROOT / "examples/django-shop")!r})
+database = {{"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}}
+from django.conf import settings
+settings.configure(DATABASES={{"default": database}}, INSTALLED_APPS=["claviger.django", "shop"], CLAVIGER_URL="local:")
+django.setup()
+"""
+    calls = """
+from celery.schedules import crontab
+from django.core.management import call_command
+from shop.models import Account
+call_command("migrate", verbosity=0)
+Account.objects.create(balance=1000)
+times = claviger.planned_times(crontab(minute=0, hour=3))
+print(*(interest.apply([times]).state for _ in range(2)), Account.objects.get().balance)
+"""
+    assert start(recipe("interest.py") + calls, first=project).communicate(timeout=LIMIT) == ("SUCCESS SUCCESS 1010\n", "")
 
 
 def start_schedulers(run, tmp_path, fields):

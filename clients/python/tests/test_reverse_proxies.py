@@ -1,4 +1,4 @@
-"""Runs the examples and the configurations of docs/proxy.md with nginx and HAProxy."""
+"""Runs the examples and the configurations of docs/security.md with nginx and HAProxy."""
 
 import contextlib
 import http.client

@@ -1,7 +1,6 @@
 """gevent, eventlet, signals, frozen clocks, pickling and the end of the interpreter."""
 
 import copy
-import inspect
 import pickle
 import time
 
@@ -107,7 +106,7 @@ def test_a_replaced_class_of_http_client_gets_no_call(client, name, monkeypatch)
 def test_S9_a_storm_of_signals_that_raise_leaves_nothing(server, name, start):
     code = """
         import random, signal
-        lock, is_armed = claviger.connect(sys.argv[1]).lock(sys.argv[2], ttl=3600, timeout=30), False
+        lock, is_armed = claviger.connect(sys.argv[1]).lock(sys.argv[2], ttl=LONG_TTL, timeout=30), False
 
         def interrupt(_, frame):
             if is_armed and "claviger" in frame.f_code.co_filename:
@@ -172,7 +171,8 @@ def test_a_lock_is_pickled_without_its_leases_and_never_with_tls(client, name):
 def test_the_values_of_a_context_are_pickled_during_and_after_a_lock(server, name, start):
     code = """
 import contextvars, decimal, pickle, unittest.mock
-sys.modules["sqlalchemy.orm"] = unittest.mock.Mock()  # So the lock also observes rows.
+for module in "sqlalchemy.engine", "sqlalchemy.event":
+    sys.modules[module] = unittest.mock.Mock()  # As in a unit test
 def copied():
     values = pickle.loads(pickle.dumps(list(contextvars.copy_context().values())))
     return {each for each in values if not isinstance(each, decimal.Context)}  # psycopg leaves one.
@@ -180,17 +180,6 @@ with claviger.connect(sys.argv[1]).lock(sys.argv[2]): print(copied())
 print(copied())
 """
     assert start(code, server.url, name).communicate(timeout=LIMIT) == ("{None}\n{None}\n", "")
-
-
-def test_a_decorated_function_has_the_globals_that_cloudpickle_has_stored_with_0_6_0(client, name):
-    decorated = client.lock(name)(lambda: None)
-    used = {each for each in decorated.__code__.co_names if each in decorated.__globals__}
-    assert {decorated.__globals__[each].__qualname__ for each in used} == {"LockBusyError", "_finished"}
-
-
-def test_the_module_of_a_decorated_function_has_the_functions_that_dill_has_stored_with_0_6_0(client, name):
-    stored = client.lock(name)(lambda: None).__globals__.values()  # dill takes all globals, and not only those in use.
-    assert {each.__qualname__ for each in stored if inspect.isfunction(each)} == {"_check", "_finished", "locked", "quoted"}
 
 
 @pytest.mark.parametrize("duplicate", [pickle.dumps, copy.copy, copy.deepcopy])

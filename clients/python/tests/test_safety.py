@@ -12,12 +12,14 @@ from servers import LIMIT, until
 
 
 @contextlib.contextmanager
-def _gateway(server, handle):
+def _gateway(server, handle, inspect=lambda request: None):
     """Connects through a reverse proxy. `handle(is_about_grant, forward)` returns a status and a body."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def answer(self):
             sent, headers = self.rfile.read(int(self.headers.get("Content-Length", 0))), {}
+
+            inspect(self)
 
             def forward():
                 with contextlib.closing(http.client.HTTPConnection("127.0.0.1", server.port, timeout=LIMIT)) as real:
@@ -86,3 +88,23 @@ def test_O4_a_holder_that_does_not_know_of_its_loss_spares_the_success_of_the_ne
         with pytest.raises((ZeroDivisionError, claviger.LockLostError)):
             unaware.once(name, "v1", ttl=3600).run(task)
     assert client.once(name, "v1").run(lambda attempt: "twice").text == "done"
+
+
+def test_H11_the_id_of_a_request_is_in_its_url_only_for_a_server_that_needs_it_there(server, name):
+    paths, knows_header = [], True
+
+    def inspect(request):
+        paths.append(request.path.partition("requests/")[2].partition("?")[0])
+        if not knows_header:
+            del request.headers["Claviger-Request"]
+
+    with _gateway(server, lambda _, forward: forward(), inspect) as client:
+        lease = client.lock(name, ttl=3).acquire()
+        until(lambda: "-/renew" in paths)
+        assert set(paths) == {"-", "-/renew"}
+        knows_header = False  # An older node becomes the leader.
+        lease.release()
+        assert server.is_free(name)
+        paths.clear()
+        client.lock(name).acquire().release()
+        assert len(paths[-1]) >= 16

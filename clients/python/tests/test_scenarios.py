@@ -8,7 +8,7 @@ import time
 import claviger
 import pytest
 from job_steps import JobSteps
-from servers import DATABASE, LIMIT, PACKAGE, Server, access_file, until
+from servers import DATABASE, LIMIT, LONG_TTL, PACKAGE, Server, access_file, until
 
 SCENARIOS = [each.splitlines() for each in (PACKAGE.parent / "scenarios.txt").read_text("utf-8").split("\n\n")[1:]]
 
@@ -28,6 +28,8 @@ class Steps(JobSteps):
 
     def ask(self, who, *words):
         options = {key: float(value) for key, value in (word.split("=") for word in words)}
+        if "ttl" in options:
+            options["ttl"] = min(options["ttl"], LONG_TTL)
         client = self.proxied if who < "X" else self.direct
         lock = client.lock(self.name, on_lost=lambda _: self.losses.add(who), **options)
 
@@ -112,17 +114,17 @@ def server(server, scenario, tmp_path):
 
 
 def _words(line):
-    """Returns nothing for a step of other callers."""
+    """Returns nothing for a step or a title of other callers."""
     callers, _, step = line.rpartition("]")
     return step.split() if not callers or "python" in callers.strip(" [").split() else []
 
 
 def _case(scenario):
     """A database has no roles."""
-    return pytest.param(scenario, id=scenario[0], marks=[pytest.mark.http] * any("role=" in line for line in scenario))
+    return pytest.param(scenario, id=" ".join(_words(scenario[0])), marks=[pytest.mark.http] * any("role=" in line for line in scenario))
 
 
-@pytest.mark.parametrize("scenario", list(map(_case, SCENARIOS)))
+@pytest.mark.parametrize("scenario", [_case(each) for each in SCENARIOS if _words(each[0])])
 def test_a_scenario(scenario, server, proxy, client, name, loop):
     with claviger.connect(proxy.url, password=server.password, connect_timeout=LIMIT) as proxied:
         steps = Steps(server, proxy, proxied, client, name, loop)

@@ -77,3 +77,12 @@ def test_a_label_shows_no_secret_and_is_no_command_of_a_ci_runner(label, shown):
         with pytest.raises(claviger.LockBusyError) as busy:
             server.connect().lock("a", timeout=0).acquire()
     assert str(busy.value).endswith(f"Held by {shown}")
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "latin-1"])
+def test_in_a_password_file_that_is_not_utf_8(tmp_path, encoding):
+    (tmp_path / "password").write_text("sesame ä", encoding)
+    with refused_without_the_secret():
+        claviger.connect("127.0.0.1", password_file=tmp_path / "password")
+    with pytest.raises(ValueError, match="Save it as UTF-8"):
+        claviger.connect("127.0.0.1", password_file=tmp_path / "password")

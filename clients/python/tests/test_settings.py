@@ -26,6 +26,13 @@ def test_urls(url, servers):
     assert repr(claviger.connect(url)) == f"<Client of {servers}>"
 
 
+def test_a_password_goes_to_another_host_in_plain_text_only_on_request():
+    with pytest.raises(ValueError, match="the password would go to lock1 in plain text"):
+        claviger.connect("localhost,lock1", password="secret")
+    for url in ("lock1?tls=off", "lock1?tls=on", "http://lock1", "127.0.0.2,[::1],localhost"):
+        claviger.connect(url, password="secret").close()
+
+
 @pytest.mark.parametrize(
     ("url", "message"),
     [
@@ -37,7 +44,7 @@ def test_urls(url, servers):
         ("http://me:secret@a", "must not contain a user"),
         ("http://a?password=secret", "not an option"),
         ("http://a?tls=on", "Write https://"),
-        ("a?password-file=secret", "does not exist"),
+        ("localhost?password-file=secret", "does not exist"),
         ("dynamodb:locks", "only in Java"),
     ],
 )
@@ -104,7 +111,7 @@ def test_tls_a_client_certificate_and_a_password(tmp_path, name, monkeypatch):
         monkeypatch.setenv("CLAVIGER_PASSWORD", "pä:ss\r")
         assert lock()
         monkeypatch.setenv("CLAVIGER_PASSWORD", "wrong-password")
-        for encoding in ("utf-8-sig", "utf-16"):
+        for encoding in ("utf-8-sig", "utf-8"):
             (tmp_path / "windows").write_bytes('"pä:ss" \r\nnotes\r\n'.encode(encoding))
             assert lock(password_file=tmp_path / "windows")
         with pytest.raises(claviger.AccessDeniedError) as denied:
@@ -118,7 +125,7 @@ def test_tls_a_client_certificate_and_a_password(tmp_path, name, monkeypatch):
         with pytest.raises(claviger.UnavailableError, match="not trusted"):
             lock(tls=True)
         with pytest.raises(claviger.UnavailableError, match="not trusted"):
-            claviger.connect(url, tls=True).once_per(name, "month", zone=datetime.timezone.utc).run(pytest.fail)
+            claviger.connect(url, tls=True).once_per(name, "month", zone=datetime.UTC).run(pytest.fail)
         with pytest.raises(claviger.UnavailableError, match="client certificate"):
             lock(tls_ca=tmp_path / "ca.pem", connect_timeout=0.5)
 
@@ -131,15 +138,18 @@ def stranger():
         def do_PUT(self):
             self.rfile.read(int(self.headers.get("Content-Length", 0)))
             self.server.paths.append(self.path)
+            secret = self.headers.get("Claviger-Request")
+            self.server.secrets.append(secret)
             self.send_response(self.server.status)
             self.send_header("Location", self.server.url + "/elsewhere")
             self.end_headers()
-            self.wfile.write(f'{{"code": "odd", "message": "{self.path} {self.headers["Authorization"]}"}}'.encode())
+            self.wfile.write(f'{{"code": "odd", "message": "{self.path} {secret} {self.headers["Authorization"]}"}}'.encode())
 
         do_GET = do_DELETE = do_PUT
 
     with http.server.HTTPServer(("127.0.0.1", 0), Handler) as started:
         started.url, started.paths, started.status = f"http://127.0.0.1:{started.server_port}", [], 200
+        started.secrets = []
         threading.Thread(target=started.serve_forever, args=(0.01,)).start()
         yield started
         started.shutdown()
@@ -154,7 +164,7 @@ def test_another_server_grants_nothing_and_no_error_shows_a_secret(stranger, sta
         with pytest.raises(claviger.RejectedError):
             client.records.get("a")
     shown = "".join(traceback.format_exception(refused.type, refused.value, refused.tb))
-    assert stranger.paths[0].rpartition("/")[2] not in shown and "/elsewhere" not in stranger.paths
+    assert stranger.secrets[0] not in shown and "/elsewhere" not in stranger.paths
     assert base64.b64encode(b":sesame").decode() not in shown
 
 

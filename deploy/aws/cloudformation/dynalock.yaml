@@ -9,7 +9,7 @@ Parameters:
     AllowedPattern: "[a-zA-Z0-9_.-]{3,255}"
   PointInTimeRecovery:
     Type: String
-    Description: Whether the table can be restored as of any second of the last weeks. Costs by size. A restored table repeats fencing tokens, so delete the items of its partition PARTITION/claviger-fence before any client uses it.
+    Description: Whether the table can be restored as of any second of the last weeks. Costs by size.
     AllowedValues: ["true", "false"]
     Default: "false"
   DeletionProtection:

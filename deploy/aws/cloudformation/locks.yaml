@@ -14,7 +14,7 @@ Parameters:
     Default: native
   PointInTimeRecovery:
     Type: String
-    Description: Whether the table can be restored as of any second of the last weeks. Costs by size. A restored table repeats fencing tokens, so create a new, empty table for locks instead.
+    Description: Whether the table can be restored as of any second of the last weeks. Costs by size.
     AllowedValues: ["true", "false"]
     Default: "false"
   DeletionProtection:

@@ -127,6 +127,25 @@ groups:
           summary: "One run of the frequent job {{ $labels.name }} has failed"
           description: Its next run follows within an hour. `claviger once check` names the host and the exit status.
 
+      - alert: ClavigerJobWarning
+        expr: max by (job, name) (claviger_job_warning) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The job {{ $labels.name }} has a broken host, or two schedules"
+          description: The job itself still succeeds. `claviger once check` names the cause.
+
+      - alert: ClavigerJobMissedRuns
+        # The gauge stays up for weeks, so only a rise counts. Prometheus may have been down with the hosts.
+        expr: >-
+          max by (job, name) (claviger_job_missed_runs)
+          > (max by (job, name) (claviger_job_missed_runs offset 1h) or 0 * max by (job, name) (claviger_job_missed_runs))
+          unless max by (job, name) (max_over_time(claviger_job_muted[1h]) + claviger_job_failed) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Runs of the job {{ $labels.name }} were missed, or have failed"
+          description: A later run has started since. `claviger once check` names their keys.
+
       - alert: ClavigerJobKeepsFailing
         # Each new attempt of a frequent job resets the alerts above.
         expr: >-
@@ -156,7 +175,7 @@ groups:
           description: An overdue job would raise no alert. Look at its log and its load.
 
       - alert: ClavigerLongQueue
-        # Stand-bys are not blocked. Their number can be unknown, and servers before 0.3.0 lack it.
+        # Stand-bys are not blocked. Their number can be unknown.
         expr: (claviger_lock_waiters - (claviger_lock_standbys >= 0) or claviger_lock_waiters) > 0
         for: 30m
         labels: {severity: warning}

@@ -44,9 +44,9 @@
 {{- end }}
 {{- if ne $running $nodes }}
 {{- if or (eq $running 1) (eq $nodes 1) }}
-{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/reference/chart.md" $nodes $running) }}
+{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running) }}
 {{- else if ne (int .Values.resizeFrom) $running }}
-{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/reference/chart.md" $nodes $running $running) }}
+{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running $running) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -78,7 +78,7 @@
 {{- $wantedClass := $values.storageClass | default "" }}
 {{- $kubectl := printf "  kubectl -n %s" .root.Release.Namespace }}
 {{- $orphan := printf "%s delete statefulset %s --cascade=orphan\n" $kubectl $name }}
-{{- $manual := "See \"Change the volumes\" in docs/reference/chart.md" }}
+{{- $manual := "See \"Change the volumes\" in docs/kubernetes.md" }}
 {{- $replace := printf "The nodes need new volumes. Run this, which stops no pod:\n%sThen repeat the upgrade, and replace one volume at a time. %s" $orphan $manual }}
 {{- if eq (int $values.nodes) 1 }}
 {{- $replace = "The server needs a new volume: back it up, and restore the backup in a new release. See docs/recovery.md" }}

@@ -26,6 +26,7 @@ spec:
   replicas: {{ .Values.nodes }}
   # The first start needs all servers at once. An update still replaces one after the other.
   podManagementPolicy: Parallel
+  # With Parallel, Kubernetes obeys this only from 1.34 on. The majority does not depend on it, but on preStop.
   minReadySeconds: 10
   selector:
     matchLabels:

@@ -9,13 +9,17 @@ spec:
   type: {{ (.Values.service).type | default "ClusterIP" }}
   selector:
     app: {{ $name }}
+  # Without appProtocol, Istio would expect plain HTTP/2 on a port with the name grpc.
   ports:
     - name: text
       port: 7654
+      appProtocol: tls
     - name: grpc
       port: 3144
+      appProtocol: tls
     - name: https
       port: 3145
+      appProtocol: tls
 {{- if gt (int .Values.nodes) 1 }}
 {{- range $i := until (int .Values.nodes) }}
 ---
@@ -34,11 +38,15 @@ spec:
   ports:
     - name: nodes
       port: 7660
+      appProtocol: tls
     - name: text
       port: 7654
+      appProtocol: tls
     - name: grpc
       port: 3144
+      appProtocol: tls
     - name: https
       port: 3145
+      appProtocol: tls
 {{- end }}
 {{- end }}

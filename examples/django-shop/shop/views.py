@@ -1,17 +1,25 @@
+import claviger
 from claviger.django import client, locked_transaction
+from django.db.models import F
 from django.http import HttpRequest, JsonResponse
+from django.utils.timezone import localdate
 from django.views.decorators.http import require_POST
 
-from .models import Account
+from .models import Account, Deposit
 
 
 @require_POST
-@locked_transaction(client.lock("account/{number}", template=True, timeout=10))
 def deposit(request: HttpRequest, number: int) -> JsonResponse:
-    account, _ = Account.objects.get_or_create(id=number)
-    account.balance += 100
-    account.save()
-    return JsonResponse({"balance": account.balance})
+    try:
+        with locked_transaction(client.lock(f"account/{number}", timeout=10)):
+            account, _ = Account.objects.get_or_create(id=number)
+            if Deposit.objects.filter(account=account, day=localdate()).count() >= 10:
+                return JsonResponse({"error": "at most ten deposits a day"}, status=429)
+            Deposit.objects.create(account=account, day=localdate())
+            Account.objects.filter(id=number).update(balance=F("balance") + 100)
+    except claviger.LockBusyError:
+        return JsonResponse({"error": "try again later"}, status=409)
+    return JsonResponse({"deposited": 100})
 
 
 def health(request: HttpRequest) -> JsonResponse:

@@ -52,17 +52,17 @@ public class Retries {
         public long amount = 30;
     }
 
-    @Idempotent(value = "text/{#key}", request = "#request")
+    @Idempotent(value = "text/{#key}", request = "#request", ignore = "user")
     @Transactional
     public String text(String key, Object request, String step) {
         return step;
     }
 
-    @Idempotent(value = "nothing/{#key}", request = "#request")
+    @Idempotent(value = "nothing/{#key}", request = "#request", ignore = "user")
     @Transactional
     public void nothing(String key, Object request) {}
 
-    @Idempotent(value = "optional/{#key}", request = "#request")
+    @Idempotent(value = "optional/{#key}", request = "#request", ignore = "user")
     @Transactional
     public Optional<Payment> optional(String key, Object request) {
         Card card = new Card();
@@ -70,10 +70,11 @@ public class Retries {
         return Optional.of(card);
     }
 
-    @Idempotent("list/{#key}")
+    @Idempotent(value = "list/{#key}", request = "null")
     @Transactional
     public List<Line> list(String key, String step) {
-        Line fee = new Fee();
+        // Only 0.7.0 stores a subclass as its parent.
+        Line fee = key.equals("old") ? new Fee() : new Line();
         fee.item = step;
         return List.of(fee);
     }

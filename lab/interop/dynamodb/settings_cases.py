@@ -74,9 +74,9 @@ def differs(call, names, *settings, **more):
     return check, Environment(*settings, **more)
 
 
-def warns(call: str, names: str, *settings: str) -> tuple[Callable[['Outcome', 'Outcome'], bool], Environment]:
+def warns(call: str, names: str, *settings: str) -> tuple[Callable[[Outcome, Outcome], bool], Environment]:
     """Claviger makes this call and warns with these names, whatever boto3 does."""
-    def check(ours: 'Outcome', _: 'Outcome') -> bool:
+    def check(ours: Outcome, _: Outcome) -> bool:
         return ours.result == 'ok' and any(call in made for made in ours.calls) and all(name in ours.warnings for name in names.split())
     return check, Environment(*settings)
 
@@ -130,10 +130,14 @@ WAYS_TO_SIGN_IN = [
     same('DynamoDB machine'),
     same('DynamoDB machine', 'AWS_EC2_METADATA_V1_DISABLED=true'),
     same('DynamoDB default', 'BOTO_CONFIG={home}/boto', credentials=TWO),
-    differs('DynamoDB web', 'AWS_WEB_IDENTITY_TOKEN_FILE role_arn', WEB, ASSUME + BASE),
-    differs('DynamoDB process', 'credential_process aws_access_key_id', config=PROCESS, credentials=TWO),
-    differs('DynamoDB reader', 'sso_account_id role_arn', config=SSO + PORTAL + f'role_arn={ROLE}locker;' + BASE),
-    differs('DynamoDB locker', 'AWS_ROLE_ARN', f'AWS_ROLE_ARN={ROLE}web', ASSUME + 'web_identity_token_file={home}/token'),
+    differs('DynamoDB web', '', WEB, ASSUME + BASE),
+    refused('AWS_WEB_IDENTITY_TOKEN_FILE role_arn', WEB, ASSUME + BASE, url='dynamodb:locks?layout=lynk'),
+    differs('DynamoDB process', '', config=PROCESS, credentials=TWO),
+    refused('credential_process aws_access_key_id', config=PROCESS, credentials=TWO, url='dynamodb:locks?layout=lynk'),
+    differs('DynamoDB reader', '', config=SSO + PORTAL + f'role_arn={ROLE}locker;' + BASE),
+    refused('sso_account_id role_arn', config=SSO + PORTAL + f'role_arn={ROLE}locker;' + BASE, url='dynamodb:locks?layout=lynk'),
+    differs('DynamoDB locker', '', f'AWS_ROLE_ARN={ROLE}web', ASSUME + 'web_identity_token_file={home}/token'),
+    refused('AWS_ROLE_ARN', f'AWS_ROLE_ARN={ROLE}web', ASSUME + 'web_identity_token_file={home}/token', url='dynamodb:locks?layout=lynk'),
     differs('eu-west-1 new', 'AWS_SECURITY_TOKEN AWS_SESSION_TOKEN', KEYS + 'AWS_SESSION_TOKEN=new AWS_SECURITY_TOKEN=old'),
     refused('credentials', 'AWS_EC2_METADATA_DISABLED=true'),
     differs('DynamoDB variable', 'AWS_SECURITY_TOKEN', KEYS + 'AWS_SECURITY_TOKEN=old'),
@@ -162,8 +166,9 @@ REGIONS = [
     same('variable us-east-2', KEYS + 'AWS_DEFAULT_REGION', '[default];region=us-east-2'),
     same('variable us-east-2', KEYS + 'AWS_REGION=us-west-1', url='dynamodb:locks?region=us-east-2'),
     same('variable us-east-2', KEYS + 'AWS_DEFAULT_REGION=us-east-2', url=ARN),
-    differs('variable us-east-2', 'AWS_REGION AWS_DEFAULT_REGION', KEYS + 'AWS_REGION=us-east-2'),
-    differs('variable us-east-2', 'AWS_REGION profile', KEYS + 'AWS_REGION=us-east-2 AWS_DEFAULT_REGION',
+    differs('variable us-east-2', '', KEYS + 'AWS_REGION=us-east-2'),
+    refused('AWS_REGION AWS_DEFAULT_REGION', KEYS + 'AWS_REGION=us-east-2', url='dynamodb:locks?layout=lynk'),
+    refused('AWS_REGION profile', KEYS + 'AWS_REGION=us-east-2 AWS_DEFAULT_REGION',
             '[default];region=eu-west-1', url='dynamodb:locks?layout=lynk'),
     differs('variable us-east-2', '', KEYS + 'AWS_DEFAULT_REGION AWS_EC2_METADATA_DISABLED=true', url=ARN),
     differs('variable sa-east-1', '', KEYS + 'AWS_DEFAULT_REGION'),

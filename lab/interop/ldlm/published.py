@@ -25,7 +25,7 @@ def prepared(work):
     sources = os.path.join(work, 'sdist')
     folder = os.path.join(sources, 'py_ldlm-' + VERSION)
     pip = [python, '-m', 'pip', '-q', '--disable-pip-version-check']
-    steps = [[ROOT + '/lab/python-env', environment, 'pip==25.2', 'py-ldlm[test]==' + VERSION]]
+    steps = [[ROOT + '/lab/python-env', environment, 'pip==26.3.1', 'py-ldlm[test]==' + VERSION]]
     if not os.path.isdir(folder + '/tests'):
         steps.append([*pip, 'download', '--no-binary', 'py-ldlm', '--no-deps', 'py-ldlm==' + VERSION, '-d', sources])
     for step in steps:

@@ -164,6 +164,8 @@ public final class Pools {
             } catch (StaleTokenException refused) {
                 // The check below shows that.
             }
+            // The fence also has a row for the lease that this thread keeps.
+            sql(root, "UPDATE claviger_fence SET token = token - 1");
         });
         check(sql(root, "SELECT id FROM charge ORDER BY id").equals(List.of("1", "2")), "only the holder commits");
     }

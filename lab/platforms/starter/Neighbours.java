@@ -51,7 +51,7 @@ import org.springframework.validation.annotation.Validated;
 @EnableScheduling
 @Import({Neighbours.Billing.class, Neighbours.Jobs.class, Neighbours.Early.class, Neighbours.Late.class})
 public class Neighbours {
-    private static final Path REFERENCE = Path.of("docs/reference/spring-details.md");
+    private static final Path REFERENCE = Path.of("docs/spring.md");
     private static final String NAMING_RETRY = "names `LockBusyException`";
     private static final String OTHER_RETRY = "other retries";
 
@@ -174,14 +174,18 @@ public class Neighbours {
         return words;
     }
 
-    private static void checkOrder(List<String> seen) throws IOException {
+    private static void checkOrder(List<String> stack) throws IOException {
+        for (String check : List.of("`@PreAuthorize`", "`@Validated`")) {
+            Application.check(stack.lastIndexOf(check) > stack.indexOf("`@Locked`"), check + " also runs under the lock: " + stack);
+        }
+        List<String> seen = stack.stream().distinct().toList();
         List<String> rows = Files.readAllLines(REFERENCE).stream()
                 .dropWhile(line -> !line.equals("### The order of annotations"))
                 .dropWhile(line -> !line.startsWith("| 1 "))
                 .takeWhile(line -> line.startsWith("|"))
                 .map(line -> line.split("\\|", -1)[2])
                 .toList();
-        Application.check(seen.size() == WORDS.size() + 1, "each advice runs once: " + seen);
+        Application.check(seen.size() == WORDS.size() + 1, "each advice runs: " + seen);
         int row = 0;
         for (String word : seen) {
             while (row < rows.size() && !rows.get(row).contains(word)) {

@@ -41,6 +41,8 @@ sub stop {
     return;
 }
 
+sub process { return $witness }
+
 # Notes that the supervisor has collected a child, whose id the system may now reuse.
 sub collected {
     my ($child) = @_;

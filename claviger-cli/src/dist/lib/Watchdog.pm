@@ -48,15 +48,31 @@ sub processes {
     return @found;
 }
 
-# Sends TERM to all processes of a command, and KILL from the uptime $kill_at on.
+# Returns those of the processes that no `claviger run` among them looks after. See ProcessTree.belowInnerTools.
+sub outside_inner_tools {
+    my @running = @_;
+    my %parent  = map { $_ => (describe($_))[1] // 0 } @running;
+    my (%is_tool, %is_below);
+    for my $pid (@running) {
+        my ($marks) = slurp("/proc/$pid/environ") =~ /(?:\A|\0)LOCKED_COMMAND_ID=([^\0]*)/;
+        $is_tool{$_} = $is_below{$pid} = 1 for grep { exists $parent{$_} } ($marks // '') =~ /lock-([0-9]+)-[0-9]/g;
+    }
+    while (my @more = grep { !$is_below{$_} && ($is_tool{ $parent{$_} } || $is_below{ $parent{$_} }) } @running) {
+        $is_below{$_} = 1 for @more;
+    }
+    my %listed;
+    return grep { !$is_below{$_} && !$listed{$_}++ } @running;
+}
+
+# Sends TERM once, as ProcessTerminator.java does, and KILL to all processes of a command from the uptime $kill_at on.
 sub stop {
     my ($mark, $seen, $kill_at) = @_;
-    my (%told, $give_up);
+    my ($searches, $give_up);
 
     # A process may start during a search. The second search finds it.
     while (my @running = (processes($mark, $seen), processes($mark, $seen))) {
         if (uptime() < $kill_at) {
-            kill TERM => grep { !$told{$_}++ } @running;
+            kill TERM => outside_inner_tools(@running) if !$searches++;
         }
         else {
             kill KILL => @running;

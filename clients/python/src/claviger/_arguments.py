@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import datetime
 import math
-from typing import Union
 
 MAX_NAME_LENGTH = 65_536
 
-Duration = Union[float, datetime.timedelta]
+Duration = float | datetime.timedelta
 """A number of seconds, or a timedelta."""
 
 

@@ -21,7 +21,6 @@ import heapq
 import itertools
 import math
 import os
-import sys
 from collections.abc import Callable
 
 from . import _native
@@ -31,9 +30,7 @@ from ._log import WarningQueue, log
 
 Action = Callable[[], object]
 
-# Python 3.12 starts no thread once the main thread has ended, so a few are started early and kept.
-STARTS_EARLY = sys.version_info[:2] == (3, 12)
-_KEPT_THREADS = 6 if STARTS_EARLY else 2
+_KEPT_THREADS = 2
 _IDLE_SECONDS = 30.0
 # A wait stands still while the machine is suspended, so the clock is read at least this often.
 _MAX_SLEEP = 0.5

@@ -22,7 +22,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import TYPE_CHECKING, Any, cast
 
-from . import _background
+from . import _background, _holds
 from ._claim import Claim
 from ._log import log
 
@@ -34,8 +34,8 @@ def _opcodes(names: str) -> frozenset[int]:
     return frozenset(opcode.opmap[name] for name in names.split() if name in opcode.opmap)
 
 
-_WITH = _opcodes("SETUP_WITH BEFORE_WITH BEFORE_ASYNC_WITH LOAD_SPECIAL")
-_CALLS_ENTER = _opcodes("CACHE CALL GET_AWAITABLE PUSH_NULL LOAD_CONST LOAD_COMMON_CONSTANT EXTENDED_ARG SEND YIELD_FROM")
+_WITH = _opcodes("LOAD_SPECIAL")
+_CALLS_ENTER = _opcodes("CACHE CALL GET_AWAITABLE PUSH_NULL LOAD_CONST LOAD_COMMON_CONSTANT EXTENDED_ARG SEND")
 _WRAPPERS = ("__enter__", "__aenter__", "__exit__", "__aexit__")
 
 _fetched = threading.local()
@@ -44,7 +44,7 @@ _fetched = threading.local()
 class Block:
     """One use of a lock or a lease as a context manager."""
 
-    __slots__ = ("claim", "exits", "finalizer", "frame", "is_statement", "lease", "lock")
+    __slots__ = ("claim", "exit_function", "exits", "finalizer", "frame", "has_ended", "is_statement", "lease", "lock")
 
     def __init__(self, lock: object) -> None:
         self.lock = lock
@@ -54,8 +54,14 @@ class Block:
         # `finally` clauses still need the lock.
         self.finalizer: object = None
         self.frame: FrameType | None = None
-        self.is_statement = False
+        self.is_statement = self.has_ended = False
         self.exits: list[object] = []
+        self.exit_function: Callable[[], object] = bool
+
+    def open_test(self) -> Callable[[], bool]:
+        """Returns a test of whether the block is open. It is right after an interrupt too, before a worker has released the lock."""
+        function = self.exit_function
+        return lambda: bool(function())
 
     @property
     def is_counted(self) -> bool:
@@ -69,8 +75,10 @@ class Block:
 
     def dropped(self) -> None:
         self.finalizer = None
-        if self.claim is not None:
-            self.claim.submit(self.claim.withdraw if self.lease is None else self.claim.end)
+        if self.claim is not None and self.lease is None:
+            self.claim.submit(self.claim.withdraw)
+        elif self.claim is not None:
+            _holds.leave(self.claim)
 
 
 class ExitDescriptor:
@@ -84,8 +92,9 @@ class ExitDescriptor:
         frame, block = sys._getframe(1), Block(instance)
         if instance is None:
             function = functools.partial(self._function, block)
-        elif frame.f_code.co_code[_instruction(frame)] in _WITH:
+        elif frame.f_code.co_code[frame.f_lasti] in _WITH:
             function = functools.partial(self._function, block, instance)
+            block.exit_function = weakref.ref(function)
             if self._prepare is not None:
                 self._prepare(instance, block)
             # The callback's argument becomes the second one of `submit`, which ignores it.
@@ -95,6 +104,7 @@ class ExitDescriptor:
         else:
             return functools.partial(self._function, None, instance)
         if self._prepare is None:
+            block.exit_function = weakref.ref(function)
             _fetched.exit = (id(frame), frame.f_code, weakref.ref(function), block)
         return function
 
@@ -167,7 +177,7 @@ class LooseBlocks:
 
 
 def _exit_stack(frame: FrameType) -> FrameType | None:
-    """Returns the frame of the ExitStack that fetches `__exit__`. Since Python 3.15, it reads it from the instance."""
+    """Returns the frame of the ExitStack that fetches `__exit__`. It reads it from the instance."""
     while frame.f_globals.get("__name__") in ("contextlib", "inspect") and frame.f_back is not None:
         if frame.f_code.co_name in ("enter_context", "enter_async_context"):
             return frame
@@ -181,16 +191,8 @@ def _outside_of_wrappers(frame: FrameType) -> FrameType:
     return frame
 
 
-def _instruction(frame: FrameType) -> int:
-    """Returns the index of the running instruction. Before Python 3.11, `f_lasti` can be that of its prefix."""
-    code, index = frame.f_code.co_code, frame.f_lasti
-    while code[index] == opcode.EXTENDED_ARG:
-        index += 2
-    return index
-
-
 def _enters_a_statement(frame: FrameType) -> bool:
-    code, index = frame.f_code.co_code, _instruction(frame)
+    code, index = frame.f_code.co_code, frame.f_lasti
     while index > 0 and code[index] in _CALLS_ENTER:
         index -= 2
     return code[index] in _WITH

@@ -35,11 +35,11 @@ def at_limit(lease: Lease) -> Iterator[None]:
     try:
         yield
     except asyncio.CancelledError:
-        # Since Python 3.11, a task counts its cancellations. One of the caller must still reach it.
-        if is_cancelled and (not hasattr(task, "cancelling") or task.cancelling() == 1):
+        # A task counts its cancellations. One of the caller must still reach it.
+        if is_cancelled and task.cancelling() == 1:
             lease.check()
         raise
     finally:
         is_running = False
-        if is_cancelled and hasattr(task, "uncancel"):
+        if is_cancelled:
             task.uncancel()

@@ -25,14 +25,17 @@ _SEARCHED_YEARS = 41  # Each date falls on each weekday within this time.
 
 
 class Crontab:
-    """One schedule, or several with semicolons between them. Raises ValueError, or ImportError without cronsim."""
+    """One schedule, or several with semicolons between them. Raises ValueError, or ImportError without cronsim.
 
-    def __init__(self, text: str, zone: datetime.tzinfo) -> None:
+    widest: read it as Kubernetes and croniter do, for which a day with a step is no star.
+    """
+
+    def __init__(self, text: str, zone: datetime.tzinfo, *, widest: bool = False) -> None:
         if len(text) > _MAX_LENGTH:
             raise ValueError(f"the schedule has more than {_MAX_LENGTH} characters. Use ranges and steps")
         if hasattr(zone, "localize"):  # A zone of pytz ignores `fold`.
             zone = zoneinfo.ZoneInfo(str(zone))
-        self._lines = [_Line(line, zone) for line in text.split(";")]
+        self._lines = [_Line(line, zone, widest) for line in text.split(";")]
 
     def after(self, time: float) -> float:
         """Returns the first scheduled time after another one. Both are seconds since 1970."""
@@ -40,19 +43,20 @@ class Crontab:
 
 
 class _Line:
-    def __init__(self, text: str, zone: datetime.tzinfo) -> None:
+    def __init__(self, text: str, zone: datetime.tzinfo, widest: bool) -> None:
         try:
             self._cronsim = importlib.import_module("cronsim")
         except ImportError:
             raise ImportError("a crontab line needs the package cronsim. Install it with: pip install cronsim") from None
-        normalized = " ".join(text.replace("?", "*").lower().split())
-        fields = _NICKNAMES.get(normalized, normalized).split()
+        fields = normalized(text).split()
         self._text, self._zone = text.strip(), zone
         if len(fields) != 5:
             raise ValueError(
                 f"invalid schedule {quoted(self._text)}. Expected a nickname such as @daily, or five fields as in"
                 " '30 20 * * 1-5': minute, hour, day of the month, month and day of the week"
             )
+        if widest and not {fields[2], fields[4]} & {"*", "*/1"}:
+            fields[2], fields[4] = re.sub(r"^\*", "1-31", fields[2]), re.sub(r"^\*", "0-6", fields[4])
         self._expression = " ".join([*fields[:4], _weekdays(fields[4])])
         self._is_fixed = not any(re.match(r"\*|[0-9]+/", field) for field in fields[:2])
         try:
@@ -88,6 +92,12 @@ class _Line:
 
     def _offset(self, time: float) -> float:
         return (datetime.datetime.fromtimestamp(time, self._zone).utcoffset() or datetime.timedelta()).total_seconds()
+
+
+def normalized(schedules: str) -> str:
+    """Returns the text that `claviger run` records for the same schedules."""
+    lines = (" ".join(line.replace("?", "*").lower().split()) for line in schedules.split(";"))
+    return "; ".join(sorted(_NICKNAMES.get(line, line) for line in lines))
 
 
 def _weekdays(field: str) -> str:

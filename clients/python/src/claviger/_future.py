@@ -179,6 +179,11 @@ class _Thread:
 _local = threading.local()
 
 
+def is_thread(owner: object) -> bool:
+    """Returns whether a result of `caller` is neither a task nor a greenlet."""
+    return isinstance(owner, _Thread)
+
+
 def caller() -> object:
     """Returns the running task, greenlet or thread."""
     loop = asyncio._get_running_loop()

@@ -44,6 +44,8 @@ class Holders:
         if frame.f_code.co_flags & _GENERATOR:
             self._generators[claim] = frame
             claim.ended.then(lambda: (alive := holders()) and alive._generators.pop(claim, None))
+        else:
+            claim.needs_its_owner = lambda: is_kept() is None
 
     def find(self, frame: FrameType) -> Claim | None:
         """Returns the caller's newest lease. One that the calling function has acquired comes first."""
@@ -55,11 +57,6 @@ class Holders:
             own = [each for each in own if each.function == function or not each.function[1].co_flags & _GENERATOR]
         own = [each for each in own if each.function == function] or own
         return own[-1].claim if own else None
-
-    def has_forgotten_lease(self) -> bool:
-        """Returns whether the caller holds the lock, and has not kept the lease."""
-        own = [each for each in self._of(caller()) if each.claim not in self._generators]
-        return any(each.lease() is None and each.claim.validity.held() > 0 for each in own)
 
     def _of(self, owner: object) -> list[_HeldLease]:
         return [each for each in self._by_caller.get(owner, ()) if not each.claim.is_released]

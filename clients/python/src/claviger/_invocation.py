@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import math
-import socket
 import time
-import urllib.parse
 
 from . import _notes, _runs
 from ._clock import steady
@@ -18,7 +16,7 @@ from ._store import Record, RecordStore
 MAX_OUTAGE = 3600.0
 """The maximum outage that a start, or the write of its success, waits for."""
 
-_FORMAT = "1"
+RETRY_PAUSE = 0.5
 
 
 class JobInvocation:
@@ -31,7 +29,7 @@ class JobInvocation:
         current: str | Occurrence,
         *,
         watched: bool,
-        outlasts_outages: bool,
+        patience: float,
         records_messages: bool,
     ) -> None:
         self.key = current if isinstance(current, str) else current.key
@@ -41,7 +39,8 @@ class JobInvocation:
         """Whether the record of the start is still to be written."""
         self.replaced: dict[int, Record | None] = {}
         """By its token, the record that an earlier runner has perhaps replaced by an attempt that never began."""
-        self.outlasts_outages = outlasts_outages
+        self.patience = patience
+        """The time after which the caller waits for no outage any more. With 0, it never does (O21)."""
         self.records_messages = records_messages
         self._context, self._name = context, name
         self._time = time.time() + context.clock_offset()
@@ -52,6 +51,8 @@ class JobInvocation:
     def wait_limit(self) -> float:
         """The time for which a runner may still wait for the lock (O8)."""
         limit = math.inf if self.occurrence is None else self.occurrence.wait_limit(self._time)
+        if self._failed_at > -math.inf:  # A retry must not start the caller's own timeout anew.
+            limit = min(limit, self.patience)
         return max(0.001, round(self._began + limit - self._clock(), 3))
 
     def record(self, store: RecordStore, *, has_given_up: bool = False) -> None:
@@ -61,8 +62,7 @@ class JobInvocation:
         """
         own = self.occurrence
         assert own is not None
-        fields = {"format": _FORMAT, "key": own.key, **_runs.fields_of(own), "host": socket.gethostname()}
-        value = urllib.parse.urlencode({**fields, "started_ms": int(1000 * self._time)}).encode()
+        value = _runs.start_record(own, self._time)
         ttl = _runs.retention_for_check(own, self._time)
         try:
             if store.get(_runs.summary_key(self._name)) is None:
@@ -85,27 +85,34 @@ class JobInvocation:
         left = min(self._outage_ends, self._began + self._until_next()) - now
         if left <= 0:
             return False
-        if not self.outlasts_outages:
+        left = min(left, self._began + self.patience - now)
+        if left <= RETRY_PAUSE:
             self.suggest_outlasting(failure)
             return False
         if is_new:
             log.warning(
-                "%s. The job %r with the key %r goes on trying for %.0f s."
-                " To end the wait sooner, as in a web request, give the job timeout= without outlast_outages",
+                "%s. The job %r with the key %r goes on trying for %.0f s%s",
                 failure,
                 self._name,
                 self.key,
                 left,
+                ". To end the wait sooner, as in a web request, give the job timeout= without outlast_outages"
+                if self._is_of_period
+                else "",
             )
         return True
 
     def suggest_outlasting(self, failure: ClavigerError) -> None:
-        """Names the option in an error that a periodic job would have outlasted without its timeouts (O21)."""
-        if self.occurrence is not None:
+        """Names the option in an error that a periodic job would have outlasted without its timeout (O21)."""
+        if self._is_of_period:
             failure.args = (
-                f"{failure}. The job gives up because it or its client has a timeout."
+                f"{failure}. The job gives up because of its timeout."
                 " To keep trying for up to an hour, pass outlast_outages=True to the job",
             )
+
+    @property
+    def _is_of_period(self) -> bool:
+        return self.occurrence is not None and not self.occurrence.is_scheduled
 
     def _until_next(self) -> float:
         own = self.occurrence

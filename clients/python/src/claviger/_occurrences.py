@@ -9,17 +9,23 @@ import os
 import re
 import zoneinfo
 from dataclasses import dataclass
+from typing import cast
 
-from . import _arguments, _mistakes
+from . import _arguments
 
 DAY = 86400
 MAX_SECONDS = 36_500 * DAY
 RETENTIONS = {"hour": 35 * DAY, "day": 35 * DAY, "week": 35 * DAY, "month": 62 * DAY}
 """The seconds for which the record of a period is kept: two periods, and 35 days at least."""
 
+MAX_EARLY = 5
+"""A start this many seconds before a scheduled time belongs to it."""
+
 _MAX_DELAY = 300
+MAX_SHIFT = 7200
 _MAX_TOLERANCE = 366 * DAY
-_UTC = datetime.timezone.utc
+_UTC = datetime.UTC
+_SECOND = datetime.timedelta(seconds=1)
 
 
 @dataclass(frozen=True)
@@ -33,6 +39,12 @@ class Occurrence:
     next: float
     due: float
     retention: float = 0
+    offset: int | None = None
+    """The zone's seconds east of UTC, at the time of a cron schedule."""
+
+    @property
+    def has_cron_schedule(self) -> bool:
+        return bool(self.schedule) and self.is_scheduled
 
     @property
     def is_scheduled(self) -> bool:
@@ -56,6 +68,32 @@ class Occurrence:
             return True
         return bool(self.zone and other.zone) and _offsets(self.zone, self.start) != _offsets(other.zone, self.start)
 
+    def competes_with(self, other: Occurrence) -> bool:
+        """Returns whether two hosts disagree in more than their zones, or a period beside a cron schedule (O9)."""
+        if not self.schedule or not other.schedule:
+            return self.contradicts(other)
+        return self.is_scheduled == other.is_scheduled and self.schedule != other.schedule
+
+    def is_covered_by(self, other: Occurrence, began: float, now: float) -> bool:
+        """Returns whether the run of a host with other settings, which began at a time, is also this one (O9)."""
+        if not self.schedule or not other.schedule or self.competes_with(other):
+            return False
+        if not other.is_scheduled:
+            return self.is_scheduled and self.start - MAX_EARLY <= began < self.next
+        if not self.is_scheduled:
+            return self.start <= other.start < self.next and now < other.due  # Otherwise the schedule was replaced.
+        own, its = self._known_offset(), other._known_offset()
+        if own is None or its is None or own == its:
+            return False
+        # The same line further east has had its turn already. Daylight saving can move one of the times.
+        return self.start < other.next and self.start + own < other.start + its + min(MAX_SHIFT, (other.next - other.start) / 2)
+
+    def _known_offset(self) -> float | None:
+        if self.offset is not None:
+            return self.offset
+        offsets = _offsets(self.zone, self.start)
+        return None if isinstance(offsets, str) else offsets[0]
+
     def __str__(self) -> str:
         schedule = repr(self.schedule) if self.schedule else f"the scheduled time {self.key}"
         return f"{schedule} in {self.zone}" if self.zone else schedule
@@ -69,9 +107,7 @@ class Period:
     zone: datetime.tzinfo | None
     tolerance: float | None
 
-    def current(self, name: str, clock_offset: float) -> Occurrence:
-        if self.zone is None and self.unit != "hour":
-            _mistakes.check_zone(name)
+    def current(self, clock_offset: float) -> Occurrence:
         now = datetime.datetime.now(_UTC) + datetime.timedelta(seconds=clock_offset)
         return of_period(self.unit, now, self.zone).tolerating(self.tolerance)
 
@@ -85,15 +121,23 @@ def at(scheduled: object, following: object) -> Occurrence:
     gap = end - start
     if gap <= 0:
         raise ValueError(f"next must be at least a second after scheduled, which is {scheduled}, but it is {following}")
-    if getattr(scheduled, "microsecond", 0):
-        _mistakes.warn(
-            "scheduled has a fraction of a second, so it is probably the current time, and each host would run the job."
+    if getattr(scheduled, "microsecond", 0) and abs(cast("datetime.datetime", scheduled) - datetime.datetime.now(_UTC)) < _SECOND:
+        raise ValueError(
+            "scheduled is the current time, with a fraction of a second, so each host would run the job."
             " Pass the planned time, for APScheduler and Celery with *claviger.planned_times(schedule)"
         )
-    key = datetime.datetime.fromtimestamp(start, _UTC).isoformat()[: 19 if start % 60 else 16] + "Z"
     # One gap shows little about nights and weekends, so far more than 30 gaps are kept.
     retention = min(MAX_SECONDS, max(DAY, 45 * gap, min(1440 * gap, 35 * DAY)))
-    return Occurrence(key, "", "", start, end, end + min(_MAX_DELAY, gap / 2), retention)
+    return Occurrence(key_of(start), "", "", start, end, end + min(_MAX_DELAY, gap / 2), retention)
+
+
+def key_of(scheduled: float) -> str:
+    return datetime.datetime.fromtimestamp(scheduled, _UTC).isoformat()[: 19 if scheduled % 60 else 16] + "Z"
+
+
+def of_crontab(schedule: str, zone: datetime.tzinfo, times: Occurrence) -> Occurrence:
+    """Returns a scheduled time with its normalized schedule, which lets hosts in other zones share its run."""
+    return dataclasses.replace(times, schedule=schedule, zone=_name(zone), offset=_offset(zone, times.start))
 
 
 def of_period(period: str, now: datetime.datetime, zone: datetime.tzinfo | None) -> Occurrence:
@@ -140,10 +184,14 @@ def _name(zone: datetime.tzinfo | None) -> str:
     return "" if os.path.isabs(name) else name
 
 
-def _offsets(name: str, time: float) -> object:
+def _offsets(name: str, time: float) -> list[float] | str:
     """Two names may mean one zone, so their offsets in summer and winter decide. An unknown name stands for itself."""
     try:
         zone = _UTC if name in ("Z", "UTC", "Etc/UTC", "GMT") else zoneinfo.ZoneInfo(name)
-    except (KeyError, ValueError, OSError):
+        return [_offset(zone, time + days * DAY) for days in (0, 182)]
+    except (KeyError, ValueError, OSError, OverflowError):
         return name
-    return [datetime.datetime.fromtimestamp(time + days * DAY, zone).utcoffset() for days in (0, 182)]
+
+
+def _offset(zone: datetime.tzinfo, time: float) -> int:
+    return int((datetime.datetime.fromtimestamp(time, zone).utcoffset() or datetime.timedelta()).total_seconds())

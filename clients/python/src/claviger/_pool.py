@@ -30,6 +30,7 @@ _PREFIX = ".claviger/pool/"
 _FORMAT = "1"
 _OTHER_ITEMS = "other_items"
 _SEARCH_PAUSE = 0.25
+_EARLY_CHECK_DELAY = 0.1
 
 
 class PoolLease(Lease):
@@ -61,7 +62,7 @@ class Pool(Lockable[PoolLease]):
         return self._items
 
     def _request(self, context: ProcessContext, timeout: float, retry_timeout: float) -> Claim:
-        return _PoolRequest(context, self._terms, self._items, timeout, retry_timeout)
+        return _PoolRequest(context, self._spec, self._items, timeout, retry_timeout)
 
     def _handle(self, claim: Claim) -> PoolLease:
         return PoolLease(claim)
@@ -109,7 +110,8 @@ class _PoolRequest(Claim):
         self._permit.decided.then(functools.partial(self._step, self._admitted))
         self.submit(self._permit.start)
         # A caller with other items should not wait for a permit to learn that.
-        self.context.records.run(self._check_early)
+        early_check = self.workers.after(_EARLY_CHECK_DELAY, lambda: self.context.records.run(self._check_early))
+        self._permit.decided.then(early_check.cancel)
 
     def refuse(self) -> None:
         self._fail(withdrawn(self._spec.name))
@@ -132,8 +134,7 @@ class _PoolRequest(Claim):
 
     def _check_early(self) -> None:
         try:
-            if not self._permit.decided.is_done:
-                self._record.read()
+            self._record.read()
         except ClavigerError as failure:
             # The request for the permit reports any other cause.
             if isinstance(failure, RejectedError) and failure.code == _OTHER_ITEMS:

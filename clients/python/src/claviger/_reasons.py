@@ -1,4 +1,4 @@
-"""Turns an exception into the reason of a failed run (O36), as `io.claviger.internal.FailureReason` does.
+"""Turns an exception into the reason of a failed run (O36), as `io.claviger.internal.failure.FailureReason` does.
 
 Secrets are masked before the text is cut, because a part of a secret is no longer recognized. Lengths are in UTF-16
 code units.
@@ -59,8 +59,8 @@ def _with_root_cause(failure: BaseException) -> str:
     for _ in range(_MAX_CAUSES - 1):
         if root.__cause__ is not None:
             root = root.__cause__
-        elif any(kind.__name__ == "BaseExceptionGroup" for kind in type(root).__mro__):
-            root = getattr(root, "exceptions", [root])[0]
+        elif isinstance(root, BaseExceptionGroup):
+            root = root.exceptions[0]
     outer, inner = _described(failure), _described(root)
     return outer if inner in outer else f"{outer}; caused by {inner}"
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import re
+import socket
 import urllib.parse
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -44,9 +45,27 @@ def start_key(name: str) -> str:
     return summary_key(name) + " "
 
 
+GAP = 6 * " "
+"""Begins the last part of the key of a gap, the time in which runs were missed (O47)."""
+
+
+def gap_key(name: str, success: Occurrence) -> str:
+    return f"{PREFIX}{name}/{GAP}{round(1000 * success.next)}"
+
+
+def gap_record(success: Occurrence, own: Occurrence) -> bytes:
+    return urllib.parse.urlencode({"format": _FORMAT, "key": success.key, **fields_of(success), "until_ms": round(1000 * own.start)}).encode()
+
+
 def retention_for_check(newest: Occurrence, now: float) -> float:
     """Returns how long a summary or a start is kept (O13)."""
     return min(MAX_SECONDS, _RETENTION_FOR_CHECK + max(0, newest.due - now))
+
+
+def start_record(own: Occurrence, time: float, **more: str) -> bytes:
+    """Returns the record of a start on this host (O19)."""
+    fields = {"format": _FORMAT, "key": own.key, **fields_of(own), "host": socket.gethostname(), "started_ms": int(1000 * time)}
+    return urllib.parse.urlencode({**fields, **more}).encode()
 
 
 def decoded(value: bytes | str) -> dict[str, str]:
@@ -82,7 +101,7 @@ def write_with_optional_reason(run: bytes, write: Callable[[bytes], object]) -> 
 
 
 def keep_of(record: Record) -> float | None:
-    """Returns the seconds for which the record of an ended attempt is kept, if its caller has limited that (O29)."""
+    """Returns the seconds for which the record of an attempt is kept after its end, if its caller has limited that (O29)."""
     try:
         seconds = number(decoded(record.value)["keep_ms"]) / 1e3
     except (KeyError, ValueError):
@@ -92,14 +111,16 @@ def keep_of(record: Record) -> float | None:
 
 def fields_of(own: Occurrence) -> dict[str, object]:
     times = {"scheduled_ms": own.start, "next_ms": own.next, "due_ms": own.due}
-    return {"schedule": own.schedule, "zone": own.zone, **{name: round(1000 * time) for name, time in times.items()}}
+    offset = {} if own.offset is None else {"offset_s": own.offset}
+    return {"schedule": own.schedule, "zone": own.zone, **{name: round(1000 * time) for name, time in times.items()}, **offset}
 
 
 def occurrence_of(key: str, fields: dict[str, str]) -> Occurrence:
     """Raises KeyError or ValueError if the fields are damaged."""
     start, end, due = (number(fields[f"{time}_ms"]) / 1e3 for time in ("scheduled", "next", "due"))
     schedule, zone = fields["schedule"][:MAX_LONG_TEXT_LENGTH], fields["zone"][:MAX_TEXT_LENGTH]
-    return Occurrence(key[:MAX_LONG_TEXT_LENGTH], schedule, zone, start, end, due)
+    offset = int(fields["offset_s"]) if re.fullmatch(r"-?[0-9]{1,5}", fields.get("offset_s", "")) else None
+    return Occurrence(key[:MAX_LONG_TEXT_LENGTH], schedule, zone, start, end, due, offset=offset)
 
 
 @dataclass(frozen=True)
@@ -156,8 +177,7 @@ class RunRecord:
             "result": None if self.result is None else base64.urlsafe_b64encode(self.result),
             "max_attempts": self.max_attempts,
             "deadline_ms": self.deadline_ms,
-            # Older checks would take an expiring record with a date as its key for a periodic run.
-            "watched": None if self.watched and self.keep_ms is None else "false",
+            "watched": None if self.watched else "false",
             "keep_ms": self.keep_ms,
         }
         if self.occurrence is not None:

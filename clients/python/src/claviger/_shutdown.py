@@ -13,6 +13,7 @@ import functools
 import inspect
 import signal
 import sys
+import traceback
 from collections.abc import Iterable
 from types import FrameType
 from typing import TYPE_CHECKING
@@ -45,7 +46,8 @@ class Shutdown:
         self._timeout, self._deadline = timeout, steady() + timeout
         self._given_up: set[Claim] = set()
         self._earlier_work = self._running()
-        self._aborted: list[Operation] | None = None
+        self._stopped: set[Claim] = set()
+        self._aborted: set[Operation] = set()
         self._mutex = _native.mutex()
         self._timer: Timer | None = None
         self._has_ended = False
@@ -81,6 +83,10 @@ class Shutdown:
         is_held = claim.decided.has_succeeded and not claim.is_ending and claim.validity.held() > 0
         return is_held and claim not in self._given_up and claim.is_reachable()
 
+    def _is_in_use(self, claim: Claim) -> bool:
+        """A grant that only waits for a commit has no work that could stop."""
+        return not claim.has_left or any(each.user is self._context for each in claim.keepers.copy())
+
     def _review(self) -> None:
         with self._mutex:
             if self._timer is not None:
@@ -100,36 +106,35 @@ class Shutdown:
                 self._has_ended = True
                 self._context.close(CAUSE).then(self.done.set)
                 return
-            if self._aborted is None and steady() >= self._deadline:
-                self._aborted = self._expire(operations, running)
-            elif self._aborted is not None and all(each.ended.is_done for each in self._aborted):
-                self.done.set()
+            if steady() >= self._deadline:
+                self._expire(operations, running)
             self._timer = self._context.workers.after(_REVIEW_INTERVAL, self._review)
 
-    def _expire(self, operations: Iterable[Operation], running: list[Claim]) -> list[Operation]:
+    def _expire(self, operations: Iterable[Operation], running: list[Claim]) -> None:
         """Signals the work to stop.
 
-        A lease outside of all blocks may never be released. It ends with its ttl, or now if its thread or task has ended.
+        A lease outside of all blocks may never be released, so it ends as soon as its thread or task has ended.
         """
         owners = {each.owner for each in running if each.in_block}
         leases = {each for each in running if each.owner not in owners}
         work = [each for each in running if each.in_block or (each in leases and each.has_running_owner())]
-        for claim in work:
+        for claim in set(filter(self._is_in_use, work)) - self._stopped:
+            self._stopped.add(claim)
             self._context.workers.warn(
                 "the work under the lock %r still runs %g s after close(), and is asked to stop. The lock stays taken"
                 " until it %s. To give it more time, pass timeout= to close()%s",
                 claim.name,
                 self._timeout,
-                "has ended" if claim.in_block else "is released, or for its ttl",
+                "has ended" if claim.in_block else "is released",
                 "" if claim.in_block else ". If the lease's thread or task is idle, release it before close()",
             )
-            cause = f"{CAUSE}, and the work has outlasted the timeout of close()"
-            claim.validity.interrupt(cause, is_renewed=claim.in_block)
+            claim.validity.interrupt(f"{CAUSE}, and the work has outlasted the timeout of close()")
         unused = self._given_up.union(leases.difference(work))
-        aborted = [operation for operation in operations if operation.root in unused]
-        for operation in aborted:
+        for operation in {each for each in operations if each.root in unused} - self._aborted:
+            self._aborted.add(operation)
             self._context.workers.submit(functools.partial(operation.abort, CAUSE))
-        return aborted
+        if all(each.ended.is_done for each in self._aborted):
+            self.done.set()
 
 
 def _claims(operations: Iterable[Operation]) -> set[Claim]:
@@ -142,12 +147,13 @@ def _is_admitted(claim: Claim, is_open: bool, owners: set[int]) -> bool:
 
 def _is_in_signal_handler() -> bool:
     """A handler runs in the middle of the main thread's work."""
+    return has_signal_handler(frame for frame, _ in traceback.walk_stack(sys._getframe()))
+
+
+def has_signal_handler(frames: Iterable[FrameType]) -> bool:
     handlers = [signal.getsignal(number) for number in signal.valid_signals()]
     codes = {getattr(getattr(each, "func", each), "__code__", None) for each in handlers}
-    frame: FrameType | None = sys._getframe()
-    while frame is not None and frame.f_code not in codes and not _has_got_its_caller(frame):
-        frame = frame.f_back
-    return frame is not None
+    return any(frame.f_code in codes or _has_got_its_caller(frame) for frame in frames)
 
 
 def _has_got_its_caller(frame: FrameType) -> bool:

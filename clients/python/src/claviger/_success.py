@@ -70,7 +70,8 @@ class SuccessWriter:
         is_transient = is_outage or _code(failure) in ("disk_full", *_STORE_FULL)
         if left <= 0 or not is_transient or self._is_leaving():
             return False
-        if not self._invocation.outlasts_outages:
+        left = min(left, self._ended_at + self._invocation.patience - steady())
+        if left <= 0:
             self._invocation.suggest_outlasting(failure)
             return False
         if not self._has_warned:
@@ -103,10 +104,7 @@ class SuccessWriter:
 
 def _is_program_ending() -> bool:
     """After Ctrl-C, `asyncio.run` and the block of an executor wait for their threads before the interpreter shuts down."""
-    # The function exists since Python 3.10, and has returned no tuples since 3.12.
-    exceptions: dict[int | None, object] = getattr(sys, "_current_exceptions", dict)()
-    handled = exceptions.get(threading.main_thread().ident)
-    exception = handled[1] if isinstance(handled, tuple) else handled
+    exception = sys._current_exceptions().get(threading.main_thread().ident or 0)
     return isinstance(exception, (KeyboardInterrupt, SystemExit)) or getattr(threading, "_SHUTTING_DOWN", False)
 
 

@@ -10,18 +10,22 @@ from collections.abc import Callable, Mapping
 
 from . import _arguments, _mistakes
 
-_FIELD = re.compile(r"\{(?:[A-Za-z_]\w*(?:\.\w+|\[\w+\])*(?:![rsa])?(?::[^{}\s\"]*)?|[0-9]?)\}")
 
-
-def check_literal(name: str) -> None:
-    """All callers would share one lock, whatever their arguments."""
-    if _FIELD.search(name):
-        # Python remembers each text of a warning, so only a constant may appear in it.
-        shown = f"the name {name!r}" if name in _mistakes.calling_frame().f_code.co_consts else "this name"
-        _mistakes.warn(
-            f"{shown} has a field in braces, but is used as it is, so all callers share one lock. Write an f-string."
-            " For a decorator, template=True fills it from the arguments, and template=False keeps the braces"
+def _check_literal(name: str, function: Callable[..., object]) -> None:
+    """Refuses a name that was meant as a template, because one of its fields is a parameter of the function."""
+    fields = re.findall(r"\{(\w+)[.\[!:}]", name)
+    if fields and not _signature(function).parameters.keys().isdisjoint(fields):
+        raise ValueError(
+            f"the name {name!r} has a parameter in braces, but all calls would share one lock. Pass template=True to fill"
+            " it from the arguments, or template=False to keep the braces"
         )
+
+
+def of(name: str, is_template: bool | None, function: Callable[..., object]) -> NameTemplate | None:
+    """Returns the template of a decorator's lock, if it has one."""
+    if is_template is None:
+        _check_literal(name, function)
+    return NameTemplate(name, function) if is_template else None
 
 
 class NameTemplate:

@@ -5,7 +5,6 @@ No error quotes a value, because it may be a password or a key in the wrong vari
 
 from __future__ import annotations
 
-import codecs
 import os
 import re
 import unicodedata
@@ -14,7 +13,7 @@ from typing import Union
 FileName = Union[str, "os.PathLike[str]"]
 
 MAX_PASSWORD_BYTES = 4096
-_MAX_FILE_BYTES = 1 << 20
+_MAX_FILE_LENGTH = 1 << 20
 _QUOTES = {'"': '"', "'": "'", "“": "”", "‘": "’", "„": "“", "«": "»"}
 _INVISIBLE = ("Zs", "Zl", "Zp", "Cc", "Cf")
 _UNITS = {"ms": 0.001, "s": 1, "": 1, "min": 60, "m": 60, "h": 3600, "d": 86400}
@@ -82,18 +81,16 @@ def password(what: str, text: object) -> str:
 
 
 def password_of_file(what: str, name: object) -> str:
-    """Returns the first line of a file in UTF-8, or in UTF-16 with a byte order mark."""
+    """Returns the first line of a file in UTF-8."""
     path = file_name(what, name)
     try:
-        with open(path, "rb") as file:
-            content = file.read(_MAX_FILE_BYTES)
+        # A UnicodeDecodeError would carry the password, so a wrong byte becomes a surrogate instead.
+        with open(path, encoding="utf-8-sig", errors="surrogateescape") as file:
+            text = file.read(_MAX_FILE_LENGTH)
     except OSError as failure:
         raise ValueError(f"cannot read the password file {path}: {failure.strerror}") from None
-    wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    # A UnicodeDecodeError would carry the password.
-    text = content.decode("utf-16" if wide else "utf-8", "replace")
-    if text.encode("utf-16" if wide else "utf-8") != content and "\ufffd" in text:
-        raise ValueError(f"the password file {path} is not UTF-8")
+    if re.search("[\udc80-\udcff]", text):
+        raise ValueError(f"the password file {path} is not UTF-8. Save it as UTF-8")
     return password(f"the password in {path}", "".join(_lines(text)[:1]))
 
 

@@ -10,12 +10,15 @@ from __future__ import annotations
 import collections
 import functools
 import itertools
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from . import _native
 from ._background import Lane, Timer, WorkerPool
 from ._connections import SHORT_WAIT
 from ._transport import Transport
+
+if TYPE_CHECKING:
+    from ._claim import Claim
 
 _MAX_ENQUEUED = 64
 _HEAD_SIZE = 4
@@ -29,6 +32,9 @@ _SHORT_CALLS_PER_SECOND = 200
 class Waiter(Protocol):
     name: str
     has_actor: bool
+
+    @property
+    def root(self) -> Claim: ...
 
     def send(self, wait: float) -> None:
         """Sends the request, and then calls `WaiterScheduler.queued` or `WaiterScheduler.leave`."""
@@ -111,6 +117,11 @@ class WaiterScheduler:
                 del self._queues[waiter.name]
             elif was_in_head:
                 self._wake_head(queue)
+
+    def of(self, name: str) -> list[Waiter]:
+        with self._mutex:
+            queue = self._queues.get(name)
+            return [] if queue is None else [*queue.local, *queue.entering, *queue.enqueued]
 
     def released(self, name: str) -> None:
         """Lets the next requests poll at once, because this client has released their lock."""

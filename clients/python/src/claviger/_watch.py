@@ -196,6 +196,8 @@ class Watch(Generic[C]):
 
     def _send(self, current: _WatchRequest) -> None:
         target, transport, since = self._target, current.context.transport, steady()
+        if transport.is_database:
+            return self._received(current, self._poll(current.store), has_all=True)
         selection = {"of": target.of, "prefix" if target.is_prefix else "name": target.name}
         waits = self._position != _START and not self._is_behind
 
@@ -219,12 +221,10 @@ class Watch(Generic[C]):
             self._failed(current, f"{target.failed}: {response.reason}")
             self._pause = _random.uniform(0.1, 1)
             return
-        if response.status == 404:
-            return self._received(current, self._poll(current.store), has_all=True)
         items = response.fields.get("snapshot", response.fields.get("changes"))
         if response.status != 200 or not isinstance(items, list) or not response.text("position"):
             raise response.rejection(target.failed)
-        self._position, self._polled, self._pause = response.text("position"), None, 0
+        self._position, self._pause = response.text("position"), 0
         self._is_partial = response.fields.get("partial") is True
         changes = [target.snapshot(items)] if "snapshot" in response.fields else map(target.change, items)
         has_all = response.fields.get("more") is not True
@@ -247,7 +247,7 @@ class Watch(Generic[C]):
             self._is_behind = False
 
     def _poll(self, store: RecordStore) -> list[C]:
-        """Serves a server without watches: each difference gives a snapshot."""
+        """Serves a database, which pushes no changes: each difference gives a snapshot."""
         before, snapshot = self._polled, self._target.read(store, self._polled)
-        self._position, self._polled, self._pause = _START, snapshot, _POLL_INTERVAL
+        self._polled, self._pause = snapshot, _POLL_INTERVAL
         return [] if snapshot == before else [snapshot]

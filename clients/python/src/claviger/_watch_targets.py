@@ -18,7 +18,6 @@ T = TypeVar("T")
 
 _MAX_ENTRIES = 10_000
 _MAX_BYTES = 4 << 20
-_MAX_LISTED_HOLDERS = 100
 _MAX_DATABASE_HOLDERS = 1000
 
 
@@ -40,7 +39,7 @@ class WatchTarget(abc.ABC, Generic[C]):
 
     @abc.abstractmethod
     def read(self, store: RecordStore, before: C | None) -> C:
-        """Reads a snapshot from a database, or from a server without watches."""
+        """Reads a snapshot from a database."""
 
     def _limited(
         self, entries: Iterable[T], maximum: int = _MAX_ENTRIES, remedy: str = "Use a longer prefix"
@@ -87,12 +86,11 @@ class WatchedLocks(WatchTarget[LockChange]):
 
     def read(self, store: RecordStore, before: LockChange | None) -> LockChange:
         names = sorted(set(self._limited(store.lock_names(self.name)))) if self.is_prefix else [self.name]
-        most, remedy = (_MAX_DATABASE_HOLDERS, "Use a server") if store.is_database else (_MAX_LISTED_HOLDERS, "Upgrade the server")
         return LockSnapshot(
             tuple(
                 Holder(name, each["token"], each["permits"], each["client"]["label"])
                 for name in names
-                for each in self._limited(store.holders(name), most - 1, remedy)
+                for each in self._limited(store.holders(name), _MAX_DATABASE_HOLDERS - 1, "Use a server")
             )
         )
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Union
 
 from ._store import Record
 
@@ -71,5 +70,5 @@ class Ended:
     """Whether the lock became free: this was its last holder, and no other follows at once."""
 
 
-RecordChange = Union[RecordSnapshot, Put, Removed]
-LockChange = Union[LockSnapshot, Granted, Ended]
+RecordChange = RecordSnapshot | Put | Removed
+LockChange = LockSnapshot | Granted | Ended

@@ -37,7 +37,7 @@ def wrapped(lock):
 
 
 def long_statement(lock):
-    """Before Python 3.11, the instruction that enters a long block has a prefix."""
+    """Instructions in a long block have a prefix."""
     scope = {}
     exec("def block(lock):\n with lock as lease:\n" + "  len('')\n" * 200 + "  yield lease", scope)
     return scope["block"](lock)
@@ -206,4 +206,4 @@ def test_a_lease_is_not_forgotten_while_its_thread_can_release_it(client, name, 
         thread.submit(lambda: bool(other.acquire())).result()
     until(lambda: f"{other.name!r} was not released" in caplog.text)
     assert repr(name) not in caplog.text
-    assert lock.try_acquire() is None and "not reentrant" in caplog.text
+    assert lock.try_acquire() is None

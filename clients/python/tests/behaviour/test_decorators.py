@@ -5,10 +5,8 @@ import functools
 import types
 import warnings
 
-import claviger
 import pytest
 from claviger.testing import MemoryServer
-from servers import until
 
 
 class Retry(Exception):
@@ -48,20 +46,23 @@ def test_a_template_refuses_an_argument_that_differs_in_each_process():
         MemoryServer().connect().lock("{a}", template=True)(lambda a: None)(object())
 
 
-def test_a_field_that_nothing_fills_gets_a_warning():
-    client = MemoryServer().connect()
-    for describe in client.lock, lambda name: client.pool(name, ["a"]), lambda name: client.once(name, "v1"):
-        for name in "account/{account_id}", "{order.id:05d}", "a/{}", "${tenant}":
-            with pytest.warns(UserWarning, match="all callers share one lock") as seen:
-                describe(name)
-            assert seen[0].filename == __file__
-    with warnings.catch_warnings():
-        warnings.simplefilter("error")
-        assert client.lock("{user}", template=False)(lambda: True)()
-        client.lock('{"id": 7}')
+ACCOUNT = "account/{account_id}"
 
 
-def test_a_lock_above_a_decorator_that_keeps_the_function_gets_a_warning():
+def test_a_field_that_nothing_fills_is_refused_but_data_can_have_braces():
+    client, brace = MemoryServer().connect(), "{"
+    for describe in (
+        *(lambda: client.lock("account/{account_id}"), lambda: client.pool("{order.id:05d}", ["a"]), lambda: client.once("a/{}", "v1")),
+        *(lambda: client.lock(ACCOUNT), lambda: client.lock("${tenant:-a b}"), lambda: client.lock(brace + "id}")(lambda id: None)),
+    ):
+        with pytest.raises(ValueError, match="would share one lock"):
+            describe()
+    assert client.lock(f"search/${brace}x}}")(lambda: True)()
+    assert client.lock("{user}", template=False)(lambda user: True)(7)
+    assert client.lock('{"id": 7}')(lambda id: True)(7) and client.lock(f"page/{brace}id}}")(lambda: True)()
+
+
+def test_a_lock_above_a_decorator_that_keeps_the_function_is_refused():
     class Task:
         def __init__(self, function):
             self.function = function
@@ -85,14 +86,13 @@ def test_a_lock_above_a_decorator_that_keeps_the_function_gets_a_warning():
     lock = MemoryServer().connect().lock("a")
     for decorator in lock, lock.skip_if_taken:
         for below in Task, register, lambda function: wrap(Task(function)):
-            with pytest.warns(UserWarning, match="without the lock") as seen:
+            with pytest.raises(TypeError, match="without the lock"):
 
                 @decorator
                 @below
                 def unlocked():
                     pass
 
-            assert seen[0].filename == __file__
         with warnings.catch_warnings():
             warnings.simplefilter("error")
             for below in mark, wrap, functools.cache, functools.partial, lock:
@@ -128,16 +128,6 @@ def test_a_job_that_returns_a_retry_has_not_succeeded(client, name):
     assert job.run(lambda attempt: str(attempt.number)).text == "2"
 
 
-def test_a_block_that_waits_for_itself_gets_a_warning(client, name, threads, caplog):
-    lock, reader = client.lock(name, timeout=0.01), client.lock(name + "/shared", mode="read")
-    with reader, reader, lock:
-        assert isinstance(threads.submit(lock.acquire).exception(), claviger.LockBusyError)
-        assert "waits for itself" not in caplog.text
-        with pytest.raises(claviger.LockBusyError), lock:
-            pass
-    until(lambda: "waits for itself" in caplog.text)
-
-
 def test_a_template_skips_the_self_that_djangos_method_decorator_has_bound(client, name):
     class Accounts:
         def move(self, source, target=None):
@@ -165,3 +155,19 @@ def test_an_adapter_of_asgiref_is_no_task_of_a_queue(client, name):
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         assert client.lock(name)(AsyncToSync(lambda: client.lock(name).locked()))()
+
+
+def test_a_cache_of_joblib_is_no_task_of_a_queue(client, name):
+    class MemorizedFunc:
+        __module__ = "joblib.memory"
+
+        def __init__(self, func):
+            self.func = func
+
+        def __call__(self):
+            return self.call()
+
+        def call(self):
+            return self.func()
+
+    assert client.lock(name)(MemorizedFunc(lambda: client.lock(name).locked()))()

@@ -1,14 +1,10 @@
-"""The reason of a failed run, and the warnings about a task that ends in a misleading way."""
+"""The reason of a failed run."""
 
 import builtins
 import json
 import pickle
 import re
-import subprocess
-import sys
-import threading
-from concurrent.futures import Future
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta, UTC
 from urllib.parse import parse_qsl
 
 import claviger
@@ -16,9 +12,9 @@ import pytest
 from claviger import _reasons
 from claviger._store import RecordStore
 from claviger.testing import MemoryServer
-from servers import LIMIT, ROOT
+from servers import ROOT
 
-NOON = datetime(2026, 3, 30, 12, tzinfo=timezone.utc)
+NOON = datetime(2026, 3, 30, 12, tzinfo=UTC)
 KEY = "2026-03-30T12:00Z"
 DAY = timedelta(days=1)
 
@@ -78,7 +74,6 @@ def test_O36_only_the_setting_adds_the_message_and_the_root_cause(client, name, 
     assert recorded(client, name) == 2 * ["RuntimeError: no backup at s3://id:***@bucket; caused by OSError: disk full"]
 
 
-@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs the groups of Python 3.11")
 def test_O36_a_group_with_a_long_message_keeps_its_first_cause():
     group = builtins.ExceptionGroup(2000 * "word ", [OSError("disk full")])
     assert _reasons.of(group, with_message=True).endswith("; caused by OSError: disk full")
@@ -153,40 +148,3 @@ def test_O36_the_settings_are_checked_and_pickled(client, name, run):
             client.once_per(name, "day", **{option: "false"})
     fail(run, pickle.loads(pickle.dumps(client.once(name, "k", record_error_messages=True))), OSError("full"))
     assert client.records.get(f".claviger/once/{name}/k").text.endswith("&reason=OSError%3A+full")
-
-
-def test_only_an_exit_with_status_0_warns(client, name, run, caplog):
-    for code, warns in (0, True), (None, True), (1, False), ("", False):
-        caplog.clear()
-        fail(run, daily(client, name, attempts=9), SystemExit(code))
-        assert ("sys.exit() with status 0" in caplog.text) == warns
-        assert recorded(client, name) == 2 * ["SystemExit"]
-
-
-@pytest.mark.real
-def test_the_exit_of_a_task_is_printed_but_not_that_of_its_forked_child(server, name, start):
-    code = """
-        def task(attempt):
-            if os.fork():
-                os.wait()
-            sys.exit(0)
-        claviger.connect().once(sys.argv[1], "k").run(task)
-    """
-    process = start(code, name, CLAVIGER_URL=server.url)
-    assert (process.communicate(timeout=LIMIT)[1].count("sys.exit() with status 0"), process.returncode) == (1, 0)
-
-
-def test_a_returned_failure_or_unfinished_work_is_a_success_with_a_warning(client, name, run, caplog):
-    def warning(value):
-        caplog.clear()
-        job = client.once(name, "k")
-        assert run(job, lambda _: value) and job.forget()
-        return caplog.text
-
-    with subprocess.Popen([sys.executable, "-c", ""]) as process:
-        assert "the process was not waited for" in warning(process)
-    assert "has ended with status 2" in warning(subprocess.CompletedProcess([], 2))
-    for value in 1, False, threading.Thread(), Future():
-        assert "counts as a success" in warning(value)
-    for value in None, "text", 0, True, process:
-        assert "counts as a success" not in warning(value)

@@ -5,7 +5,6 @@ import copy
 import inspect
 import json
 import time
-import warnings
 
 import claviger
 import pytest
@@ -183,24 +182,23 @@ def test_I1_python_and_the_command_share_a_pool(client, server, name):
             assert second.item == "b"
 
 
-@pytest.mark.parametrize("key", ["day", "Weekly", "${VERSION}", "{version}", "None", "v42\n", "\ufeffv42", "b'v42'"])
+def test_O44_a_key_that_cannot_identify_a_run_is_refused_but_one_from_data_is_not(recwarn):
+    client = MemoryServer().connect()
+    for key in "day", "Weekly", "0 3 * * *", "0 0 3 ? * MON", "@daily", "${VERSION}", "None", f"invoice {object()}":
+        with pytest.raises(ValueError, match="of the job 'migrate'"):
+            client.once("migrate", key)
+    with pytest.raises(ValueError, match="not set or replaced"):
+        client.once("migrate", "{version}")
+    for key in "$x", "null", "None of them", "daily/7", "@emily", "1 2 3 4 5", "3 * 4 = 12", "50%OFF%", "{version}".upper(), "price ${x}".upper():
+        assert client.once("migrate", key).key == key
+    assert not recwarn
+
+
+@pytest.mark.parametrize("key", ["v42\n", "\ufeffv42", "b'v42'"])
 def test_an_odd_key_gets_a_warning_and_keeps_its_meaning(key):
     with pytest.warns(UserWarning, match="of the job 'migrate'") as seen:
         assert MemoryServer().connect().once("migrate", key).key == key
     assert seen[0].filename == __file__
-
-
-def test_a_zone_of_the_process_gets_a_warning(client, monkeypatch):
-    with monkeypatch.context() as changed:
-        changed.setenv("TZ", "ODD-13:37")
-        time.tzset()
-        with pytest.warns(UserWarning, match="TZ=ODD"):
-            client.once_per("nightly", "day")
-        with warnings.catch_warnings():
-            warnings.simplefilter("error")
-            client.once_per("nightly", "hour")
-            client.once("migrate", "2027-01-01 v4.2")
-    time.tzset()
 
 
 def test_a_result_that_is_not_kept_gets_a_warning(client, name, caplog):

@@ -10,7 +10,7 @@ import anyio
 import claviger
 import pytest
 from claviger.testing import MemoryServer
-from servers import LIMIT, until
+from servers import LIMIT, LONG_TTL, until
 
 FINEST = "opcode" if os.environ.get("CLAVIGER_EFFORT") else "line"
 SOURCE = os.path.dirname(claviger.__file__)
@@ -53,8 +53,8 @@ def moments(server):
 def describe(request, name):
     """Describes a lock, or a pool of one item. Whatever is left of either blocks the next caller."""
     if request.param == "pool":
-        return lambda client: client.pool(name, ["a"], ttl=3600, timeout=LIMIT)
-    return lambda client: client.lock(name, ttl=3600, timeout=LIMIT)
+        return lambda client: client.pool(name, ["a"], ttl=LONG_TTL, timeout=LIMIT)
+    return lambda client: client.lock(name, ttl=LONG_TTL, timeout=LIMIT)
 
 
 async def cancelled(steps, moment, late=False):
@@ -116,7 +116,7 @@ def test_S9_an_interrupt_at_any_line_of_acquire_leaves_nothing(name, describe):
 
 def test_O1_an_interrupt_at_any_moment_of_a_job_never_repeats_a_success(client, server, name):
     for moment, steps in moments(server):
-        job, runs = client.once(name, f"v{moment}", ttl=3600, timeout=LIMIT), []
+        job, runs = client.once(name, f"v{moment}", ttl=LONG_TTL, timeout=LIMIT), []
         interrupt = interrupted(lambda: job.run(runs.append), moment, steps)  # noqa: B023
         job.run(runs.append)
         assert len(runs) == 1
@@ -131,7 +131,7 @@ def test_O1_repeated_cancellation_at_any_await_never_repeats_a_success(client, s
 
     for moment in range(6):
         for round in range(3):
-            job, runs = client.once(name, f"v{moment}.{round}", ttl=3600, timeout=LIMIT), []
+            job, runs = client.once(name, f"v{moment}.{round}", ttl=LONG_TTL, timeout=LIMIT), []
             was_cancelled = asyncio.run(cancelled(job.run_async(task), moment, late=round == 2))
             job.run(runs.append)
             assert [attempt.number for attempt in runs] == [1]
@@ -185,7 +185,7 @@ def test_S9_a_cancelled_search_for_an_item_returns_its_permit(client, server, na
         while searching.cancel():
             await asyncio.sleep(0)
 
-    pool = client.pool(name, ["a"], ttl=3600, timeout=2 * LIMIT)
+    pool = client.pool(name, ["a"], ttl=LONG_TTL, timeout=2 * LIMIT)
     with client.lock(name + "/.item/a"):
         asyncio.run(main())
         until(lambda: server.is_free(name))
@@ -196,7 +196,7 @@ def test_S9_a_cancelled_search_for_an_item_returns_its_permit(client, server, na
 def test_O1_a_cancel_scope_neither_repeats_a_success_nor_leaves_a_lock(client, server, name, describe, backend):
     async def main():
         for number in range(10):
-            job = client.once(name, f"v{number}", ttl=3600, timeout=LIMIT)
+            job = client.once(name, f"v{number}", ttl=LONG_TTL, timeout=LIMIT)
             with anyio.CancelScope() as scope:
 
                 async def task(_):

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import claviger
 import pytest
-from servers import LIMIT, until
+from servers import LIMIT, LONG_TTL, until
 
 
 def test_S1_S3_threads_that_share_a_lock_take_turns_with_rising_tokens(client, name, threads):
@@ -107,7 +107,7 @@ def test_S15_a_minimum_time_outlasts_the_block(client, name):
 @pytest.mark.real
 def test_a_revocation_is_an_event_a_callback_and_an_exception(client, server, name):
     told = queue.Queue()
-    lock = client.lock(name, ttl=3600, on_lost=told.put)
+    lock = client.lock(name, ttl=LONG_TTL, on_lost=told.put)
     with pytest.raises(claviger.LockLostError, match="has revoked it$"), lock as lease:
         lease.on_lost(lambda _: 1 / 0)
         lease.on_lost(told.put)
@@ -151,7 +151,7 @@ def test_many_waiting_coroutines_leave_the_loop_and_its_executor_free(client, se
 
 def test_S9_a_cancellation_at_any_moment_leaves_nothing(client, server, name):
     async def work():
-        async with client.lock(name, ttl=3600):
+        async with client.lock(name, ttl=LONG_TTL):
             await asyncio.sleep(LIMIT)
 
     async def cancel_after(event):

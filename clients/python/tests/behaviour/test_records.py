@@ -6,7 +6,7 @@ import datetime
 import claviger
 import pytest
 from claviger._occurrences import of_period
-from servers import LIMIT, until
+from servers import LIMIT, LONG_TTL, until
 
 
 def test_K2_conditions(client, name):
@@ -33,7 +33,7 @@ def test_K5_a_record_expires(client, name):
 @pytest.mark.real
 def test_K3_the_server_checks_a_guard(client, server, proxy, name):
     with claviger.connect(proxy.url) as cut_off:
-        lease = cut_off.lock(name + " ü=&,", ttl=3600).acquire()
+        lease = cut_off.lock(name + " ü=&,", ttl=LONG_TTL).acquire()
         client.records.put(name, "a", guard=lease)
         proxy("hold", "TO_CLIENT")
         server.command("unlock", lease.name, "--all", "--now")

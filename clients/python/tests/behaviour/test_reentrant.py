@@ -1,4 +1,4 @@
-"""Locks with reentrant=True."""
+"""Nested locks, with and without reentrant=True."""
 
 import asyncio
 import concurrent.futures
@@ -123,7 +123,41 @@ def test_an_inner_lease_ends_with_the_outer_one_or_at_its_own_limit(client, serv
     assert server.is_free(name)
 
 
-def test_the_warning_of_a_nested_block_names_the_option(client, name, caplog):
-    with client.lock(name), pytest.raises(claviger.LockBusyError), client.lock(name, timeout=0.05):
-        pass
-    until(lambda: "reentrant=True" in caplog.text)
+@pytest.mark.parametrize("outer, inner", [({}, {}), ({"mode": "read"}, {"mode": "write"}), ({"capacity": 3, "permits": 2},) * 2])
+def test_O43_a_request_that_would_wait_for_its_own_block_is_refused(client, server, name, outer, inner):
+    for enclosing in lambda: client.lock(name, **outer), client.lock(name, **outer).acquire:
+        with enclosing() as lease:
+            with pytest.raises(claviger.RejectedError, match="wait for itself.*reentrant=True") as refused:
+                client.lock(name, **inner).acquire()
+            with pytest.raises(claviger.LockBusyError):
+                client.lock(name, timeout=0.01, **inner).acquire()
+            assert refused.value.code == "deadlock" and lease.valid
+    assert server.is_free(name)
+
+
+def test_so_is_one_within_its_job_or_after_a_lease_that_nothing_else_can_release(client, name):
+    for inner in client.lock(name).acquire, lambda: client.once(name, "v2").run(pytest.fail):
+        with pytest.raises(claviger.RejectedError, match="wait for itself"):
+            client.once(name, "v1").run(lambda _, inner=inner: inner())
+    (lock := client.lock(name)).acquire()
+    with pytest.raises(claviger.RejectedError, match="wait for itself"):
+        lock.acquire()
+    lock.release()
+
+
+def test_a_request_that_can_be_granted_waits(client, server, name, threads):
+    lock = client.lock(name)
+    lease = lock.acquire()
+    threads.submit(lambda: until(lambda: server.waiters(name)) and lease.release())
+    lock.acquire().release()
+
+    async def with_a_child():
+        async with lock:
+            child = asyncio.ensure_future(lock(asyncio.sleep)(0))
+            await asyncio.to_thread(until, lambda: server.waiters(name))
+        await child
+
+    asyncio.run(with_a_child())
+    for shared in client.lock(name, mode="read"), client.lock(name, limit=2):
+        with shared, shared as inner:
+            assert inner.valid

@@ -4,11 +4,12 @@ import asyncio
 import json
 import logging
 import pickle
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta, UTC
 from urllib.parse import parse_qs, urlencode
 from zoneinfo import ZoneInfo
 
 import claviger
+import freezegun
 import pytest
 from claviger._occurrences import of_period
 from claviger._store import RecordStore
@@ -26,10 +27,11 @@ def nothing(attempt):
 def test_O7_a_scheduled_time_has_one_run_in_any_zone(client, name, caplog):
     caplog.set_level(logging.DEBUG, "claviger")
     assert client.once_at(name, EVENING, EVENING + DAY).run(nothing).key == "2026-03-30T18:30Z"
-    assert not client.once_at(name, EVENING.astimezone(timezone.utc), EVENING + DAY).run(pytest.fail)
+    assert not client.once_at(name, EVENING.astimezone(UTC), EVENING + DAY).run(pytest.fail)
     assert "'2026-03-30T18:30Z' does not run" in caplog.text
-    with pytest.warns(UserWarning, match="fraction of a second.*planned_times"):
-        assert client.once_at(name, EVENING + timedelta(seconds=7.3), EVENING + DAY).key == "2026-03-30T18:30:07Z"
+    with freezegun.freeze_time(EVENING + timedelta(seconds=0.3)), pytest.raises(ValueError, match="current time.*planned_times"):
+        client.once_at(name, datetime.now(UTC), EVENING + DAY)
+    assert client.once_at(name, EVENING + timedelta(seconds=7.3), EVENING + DAY).key == "2026-03-30T18:30:07Z"
 
 
 def test_wrong_times_and_limits_are_named(client, name):
@@ -44,21 +46,21 @@ def test_wrong_times_and_limits_are_named(client, name):
         client.lock(name, at_most=0)
 
 
-def test_O8_a_caller_gives_up_at_the_next_time_unless_its_run_has_succeeded(client, name):
+def test_O8_a_caller_gives_up_at_the_next_time_unless_its_run_has_succeeded(client, server, name):
     past = EVENING.replace(year=2020)
     job = client.once_at(name, past, past + timedelta(seconds=1))
-    with client.lock(name), pytest.raises(claviger.LockBusyError):
+    with server.connect() as other, other.lock(name), pytest.raises(claviger.LockBusyError):
         job.run(pytest.fail)
     client.once(name, job.key).run(nothing)
-    with client.lock(name):
+    with server.connect() as other, other.lock(name):
         assert not asyncio.run(job.run_async(pytest.fail))
 
 
-def test_O9_another_zone_warns(client, name, caplog):
-    for zone in ("UTC", "Etc/UTC", "Europe/Berlin"):
-        client.once_per(name, "month", zone=ZoneInfo(zone)).run(nothing)
-    until(lambda: "in Europe/Berlin here" in caplog.text)
-    assert "UTC here" not in caplog.text
+def test_O9_another_period_warns_but_not_another_zone(client, name, caplog):
+    for period, zone in ("month", "UTC"), ("month", "Europe/Berlin"), ("week", "UTC"):
+        client.once_per(name, period, zone=ZoneInfo(zone)).run(nothing)
+    until(lambda: "'week' in UTC here" in caplog.text)
+    assert "Europe/Berlin here" not in caplog.text
 
 
 def test_O10_the_limit_fails_a_task_whose_lock_is_renewed_until_it_returns(client, server, name):
@@ -87,13 +89,13 @@ def test_O10_a_block_and_a_pool_have_the_limit():
 
 def test_O11_a_period_is_due_at_the_end_of_the_next_one():
     due = [of_period(period, EVENING - 2 * DAY, BERLIN).due for period in ("hour", "day", "week", "month")]
-    times = [datetime.fromtimestamp(each, timezone.utc).isoformat()[5:13] for each in due]
+    times = [datetime.fromtimestamp(each, UTC).isoformat()[5:13] for each in due]
     assert times == ["03-28T21", "03-29T22", "04-05T22", "04-30T22"]
 
 
 @pytest.mark.real
 def test_O13_the_command_line_reads_the_summary(client, server, name):
-    now = datetime.now(timezone.utc).replace(microsecond=0)
+    now = datetime.now(UTC).replace(microsecond=0)
     client.records.put(f".claviger/once/{name}/ ", b"\xff damaged")
     jobs = [client.once_at(name, now, now + DAY), client.once_at(name, now - 9 * DAY, now - 8 * DAY)]
     for job in jobs:
@@ -109,7 +111,7 @@ def test_O13_a_summary_of_the_first_format_keeps_its_success(client, name):
     fixture = (ROOT / "claviger-testkit/src/test/resources/job-summary-1.txt").read_text().strip()
     client.records.put(f".claviger/once/{name}/ ", fixture)
     with pytest.raises(ZeroDivisionError):
-        client.once_per(name, "day", zone=timezone.utc).run(lambda attempt: 1 / 0)
+        client.once_per(name, "day", zone=UTC).run(lambda attempt: 1 / 0)
     summary = parse_qs(client.records.get(f".claviger/once/{name}/ ").text)
     assert summary["success"] == parse_qs(fixture)["success"] and summary["run"] != parse_qs(fixture)["run"]
 

@@ -7,7 +7,7 @@ import threading
 
 import claviger
 import pytest
-from servers import LIMIT, until
+from servers import LIMIT, LONG_TTL, until
 
 
 class Gate:
@@ -171,7 +171,7 @@ def test_a_handler_that_uninstalls_itself_leaves_the_interrupted_work_its_lease(
 
 
 def test_a_lease_whose_thread_still_works_outlasts_the_timeout(server, client, name, threads, caplog):
-    lease = client.lock(name, ttl=10 * LIMIT).acquire()
+    lease = client.lock(name, ttl=LONG_TTL).acquire()
     threads.submit(client.close, 0).result(LIMIT)
     until(lambda: any(repr(name) in each and "release it before close()" in each for each in caplog.messages))
     assert not server.is_free(name)
@@ -181,8 +181,12 @@ def test_a_lease_whose_thread_still_works_outlasts_the_timeout(server, client, n
     assert server.is_free(name)
 
 
-def test_a_lease_that_is_never_released_ends_with_its_ttl(server, client, name, threads):
-    lease = client.lock(name, ttl=2).acquire()
-    threads.submit(client.close, 0).result(LIMIT)
+@pytest.mark.real
+def test_S1_such_a_lease_is_renewed_until_its_thread_ends(server, client, name, threads):
+    lease = threads.submit(client.lock(name, ttl=3).acquire).result(LIMIT)
+    client.close(0)
+    with server.connect() as other, pytest.raises(claviger.LockBusyError):
+        other.lock(name).acquire(timeout=4)
+    threads.shutdown()
     until(lambda: server.is_free(name))
     assert lease.lost

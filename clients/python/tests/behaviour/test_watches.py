@@ -123,22 +123,6 @@ def test_W3_only_a_watch_that_has_begun_outlasts_an_outage(client, proxy, name, 
         assert change.result(LIMIT) == Put(Record(name, b"a", version)) and watch.is_current
 
 
-@pytest.mark.real
-@pytest.mark.http
-def test_W1_on_an_older_server_each_difference_gives_a_snapshot(client, name, monkeypatch):
-    def without_watches(self, server, call, *more, exchange=ConnectionPool.exchange):
-        return exchange(self, server, call._replace(path=call.path.replace("changes?", "unknown?")), *more)
-
-    monkeypatch.setattr(ConnectionPool, "exchange", without_watches)
-    key = name + "/a"
-    watches = [client.records.watch(name), client.watch_prefix(name), client.records.watch_key(key), client.watch(key)]
-    assert [next(each) for each in watches] == 2 * [RecordSnapshot(()), LockSnapshot(())]
-    record = Record(key, b"a", client.records.put(key, "a"))
-    with client.lock(key) as lease:
-        holder = Holder(key, lease.token, 1, "the test")
-        assert [next(each) for each in watches] == 2 * [RecordSnapshot((record,)), LockSnapshot((holder,))]
-
-
 @pytest.mark.http
 def test_the_events_have_the_fields_of_the_other_languages(client, name):
     locks, records = client.watch(name), client.records.watch(name)

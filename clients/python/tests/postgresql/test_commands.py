@@ -44,6 +44,13 @@ def test_a_lock_is_listed_and_revoked(command, client, server, name, threads):
     assert command("unlock", name, "--all").returncode == 1
 
 
+def test_the_text_of_a_job_is_no_command_of_a_pipeline(command, server, name):
+    name, script = "::error::" + name, "echo 'error: ##vso[task.complete]' >&2; exit 1"
+    server.command("run", "--once-per", "day", "--keep-output", "--literal", name, "--", "sh", "-c", script)
+    line = command("once", "check", name).stdout.splitlines()[1]
+    assert line.startswith("\\x3a:error::") and "error: ##vso\\x5btask.complete]" in line
+
+
 def test_O13_a_job_is_checked_and_forgotten(command, client, name):
     def task(_):
         refused = command("once", "forget", name, "--all")
@@ -74,7 +81,7 @@ def test_O39_forgetting_a_run_removes_its_failed_attempts(command, client, serve
         failed = server.command("run", "--once", key, "--keep-output", name, "--", "sh", "-c", "echo 'error: * ~ é' >&2; exit 3")
         assert failed.returncode == 3, failed.stderr
     newest, _, of_long_key, _ = attempts()
-    assert [job.state for job in client.check_jobs(name)] == ["failed"] and name not in [job.name for job in client.check_jobs()]
+    assert [job.state for job in client.check_jobs(name)] == ["failed"] and name in [job.name for job in client.check_jobs()]
     client.records.put(record, client.records.get(record).value, ttl=3600)
 
     assert command("once", "forget", name, "a&1.key=b").returncode == 0
@@ -94,3 +101,8 @@ def test_wrong_usage_and_an_outage_have_their_own_statuses(command, proxy):
     assert "needs PostgreSQL" in command("ls", url="http://127.0.0.1:1").stderr
     proxy("refuse")
     assert command("ls", url=proxy.url).returncode == 125
+
+
+def test_a_key_that_an_earlier_release_has_accepted_can_be_forgotten(command, client, name):
+    client.records.put(f".claviger/once/{name}/daily", "format=1&state=succeeded&attempts=1&host=a&token=1&started_ms=1")
+    assert command("once", "forget", name, "daily").returncode == 0

@@ -12,9 +12,10 @@ import claviger
 import pytest
 import time_machine
 from claviger._crontab import Crontab
+from claviger._schedulers import crontab_times
 from servers import LIMIT
 
-UTC = datetime.timezone.utc
+UTC = datetime.UTC
 SCHEDULES = [
     *("0 3 * * *", "30 2 * * *", "0 2 * * *", "15 1-3 * * *", "0,30 0 * * *", "45 23 * * *", "30 20 * * 1-5"),
     *("*/30 * * * *", "30 * * * *", "0 */2 * * *", "0/20 2 * * *", "* 2 * * *", "@hourly", "@daily", "@weekly", "@yearly"),
@@ -57,12 +58,33 @@ def test_O7_the_times_are_those_of_the_command_line():
         ("2026-07-01T00:59:00", "0 3 * * *", "2026-06-30T01:00", "2026-07-01T01:00"),
         ("2026-10-25T01:30:00", "30 2 * * *", "2026-10-25T00:30", "2026-10-26T01:30"),
         ("2026-07-03T07:00:00", "30 8 * * 1-5; 0 10 * * 6,0", "2026-07-03T06:30", "2026-07-04T08:00"),
+        # Cron starts this on Mondays with an odd date, and Kubernetes on all Mondays and all odd dates.
+        ("2026-06-01T01:00:02", "0 3 */2 * mon", "2026-06-01T01:00", "2026-06-15T01:00"),
+        ("2026-06-03T01:00:02", "0 3 */2 * mon", "2026-06-03T01:00", "2026-06-05T01:00"),
+        ("2026-06-08T00:59:58", "0 3 */2 * mon", "2026-06-08T01:00", "2026-06-09T01:00"),
+        ("2026-06-03T10:00:00", "0 3 */2 * mon", "2026-06-01T01:00", "2026-06-15T01:00"),
+        ("2026-06-02T01:00:02", "0 3 */2 * *", "2026-06-01T01:00", "2026-06-03T01:00"),
     ],
 )
 def test_O7_a_start_belongs_to_the_latest_time_unless_the_next_is_imminent(now, schedule, planned, following):
     with time_machine.travel(datetime.datetime.fromisoformat(now + "+00:00"), tick=False):
         found = claviger.planned_times(schedule, zone=ZoneInfo("Europe/Berlin"))
     assert found == tuple(datetime.datetime.fromisoformat(each + "+00:00") for each in (planned, following))
+
+
+@pytest.mark.parametrize(
+    "now, tolerance, planned",
+    [
+        ("2026-07-01T03:00:02", None, "2026-07-01T03:00"),
+        ("2026-07-01T18:00:02", None, "2026-07-01T18:00"),
+        ("2026-07-01T18:30:00", None, "2026-07-01T03:00"),
+        ("2026-07-01T18:30:00", 3600, "2026-07-01T18:00"),
+    ],
+)
+def test_O7_a_further_zone_counts_only_for_a_start_that_is_on_time_there(now, tolerance, planned):
+    with time_machine.travel(datetime.datetime.fromisoformat(now + "+00:00"), tick=False):
+        (found, _), _ = crontab_times("0 3 * * *", [UTC, ZoneInfo("Asia/Tokyo")], tolerance)
+    assert found == datetime.datetime.fromisoformat(planned + "+00:00")
 
 
 @pytest.mark.parametrize("schedule", ["", "0 3 * *", "0 0 3 * * *", "61 3 * * *", "0 0 30 2 *", "@reboot", "0 3 * * *;"])

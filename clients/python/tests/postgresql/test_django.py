@@ -7,53 +7,10 @@ import textwrap
 import claviger
 import pytest
 from databases import Database
+from django_programs import lines
 from servers import LIMIT, PACKAGE, ROOT, environment, until
 
 SHOP = ROOT / "examples/django-shop"
-SETUP = """
-import claviger, django, os, sys, threading
-from django.conf import settings
-from django.core.management import call_command
-from django.db import connection, transaction
-
-database = {"ENGINE": "django.db.backends.postgresql", "HOST": "127.0.0.1", "USER": "test", "NAME": "postgres", "PORT": sys.argv[1]}
-options = {"DATABASES": {"default": database}, "INSTALLED_APPS": ["claviger.django"]}
-%s
-settings.configure(**options)
-django.setup()
-from claviger.django import client, locked_transaction, memory_server, with_receipt
-name = sys.argv[2]
-
-def add(*_):
-    connection.cursor().execute("INSERT INTO entry VALUES (%%s)", [name])
-
-def entries():
-    cursor = connection.cursor()
-    cursor.execute("SELECT count(*) FROM entry WHERE name = %%s", [name])
-    return cursor.fetchone()[0]
-
-def failure(action):
-    try:
-        action()
-    except Exception as error:
-        return f"{type(error).__name__}: {error}"
-"""
-
-
-@pytest.fixture
-def django(server, start, name):
-    server.sql("CREATE TABLE IF NOT EXISTS entry (name text)")
-
-    def started(code, settings="", port=server.port, **variables):
-        return start(textwrap.dedent(code), str(port), name, first=SETUP % settings, **variables)
-
-    return started
-
-
-def lines(process):
-    output, errors = process.communicate(timeout=2 * LIMIT)
-    assert (process.returncode, errors) == (0, ""), errors
-    return output.splitlines()
 
 
 def test_the_shop_runs_and_the_guide_quotes_it():
@@ -76,7 +33,7 @@ def test_migrate_installs_the_schema_and_the_client_follows_the_settings(django,
         with client.lock(name):
             call_command("claviger", "ls")
         """
-    options = "database.update(NAME='fresh', OPTIONS={'assume_role': 'test', 'isolation_level': 4, 'sslmode': 'disable'})"
+    options = "database.update(NAME='fresh', OPTIONS={'assume_role': 'test', 'isolation_level': 4, 'sslmode': 'disable'}); options['CLAVIGER_DATABASE'] = 'default'"
     refusal, _, held = lines(django(code, options, CLAVIGER_URL="http://127.0.0.1:1", CLAVIGER_LABEL="ignored"))
     assert refusal.startswith("RejectedError") and "Install it with: manage.py claviger schema --install" in refusal
     assert held.split()[1] == "holds" and "ignored" not in held
@@ -127,46 +84,41 @@ def test_a_stand_by_takes_over_although_its_connection_has_broken_while_it_waite
     assert lines(standing_by) == ["paid"]
 
 
-def test_a_second_step_with_a_receipt_fails_the_job_and_is_not_skipped(django):
+def test_a_step_with_a_receipt_is_refused_before_it_works(django):
     code = """
+        import asyncio
         call_command("migrate", verbosity=0)
-        def two_steps(attempt):
-            failure(lambda: with_receipt(lambda _: 1 / 0)(attempt))  # A step that has failed can be repeated.
-            with_receipt(add)(attempt)
-            with_receipt(add)(attempt)
-        for _ in range(2):
-            print(failure(lambda: client.once(name, "v1").run(two_steps)))
-        print(entries())
+        job = client.once(name, "v1", attempts=2)
+        print(failure(lambda: job.run(lambda attempt: with_receipt(add)(attempt))))
+        print(failure(lambda: asyncio.run(job.run_async(with_receipt(add)))), entries())
+
+        def with_a_retry_a_lock_and_a_mail(attempt):
+            failure(transaction.atomic(lambda: [add(), 1 / 0]))
+            locked_transaction(client.lock(name + "/row"))(add)()
+            transaction.on_commit(lambda: print("mail"))
+
+        print(job.run(with_receipt(with_a_retry_a_lock_and_a_mail)).ran, entries())
         """
-    first, second, count = lines(django(code))
-    assert "has only one receipt" in first and "has only one receipt" in second and count == "1"
-    assert "has committed" in first
+    step, asynchronous, *others = lines(django(code))
+    assert "only one receipt" in step and asynchronous.endswith("sync_to_async 0") and others == ["mail", "True 1"]
 
 
-def test_a_second_step_fails_the_job_if_the_first_has_raised_after_its_commit(django):
+def test_the_work_of_a_receipt_writes_to_another_database_only_if_that_is_allowed(django):
     code = """
+        from django.db import connections
         call_command("migrate", verbosity=0)
-        def two_steps(attempt):
-            failure(lambda: with_receipt(lambda _: transaction.on_commit(lambda: 1 / 0))(attempt))
-            with_receipt(add)(attempt)
-        print(failure(lambda: client.once(name, "v1").run(two_steps)))
-        """
-    assert "has only one receipt" in lines(django(code))[0]
 
+        def work(attempt):
+            connections["other"].cursor().execute("SELECT 1")
+            print("has read")
+            connections["other"].cursor().execute("WITH new AS (INSERT INTO entry VALUES (%s) RETURNING 1) SELECT 1", [name])
 
-def test_an_attempt_can_repeat_its_task_after_the_commit_and_is_told_that_it_does_no_work(django):
-    code = """
-        import logging
-        logging.getLogger("claviger").addHandler(logging.StreamHandler(sys.stdout))
-        call_command("migrate", verbosity=0)
-        task = with_receipt(add)
-        def retries(attempt):
-            task(attempt)
-            return task(attempt)
-        print(client.once(name, "v1").run(retries).ran, entries())
+        print(failure(lambda: client.once(name, "v1").run(with_receipt(work))), entries())
+        print(client.once(name, "v1").run(with_receipt(work, unprotected=["other"])).ran, entries())
+        print(client.once(name, "v2").run(with_receipt(work, using="other")).ran, entries())
         """
-    warning, outcome = lines(django(code))
-    assert "does no work" in warning and outcome == "True 1"
+    has_read, refusal, _, allowed, _, moved = lines(django(code, "options['DATABASES']['other'] = dict(database)"))
+    assert has_read == "has read" and "using='other'" in refusal and refusal.endswith(" 0") and (allowed, moved) == ("True 1", "True 2")
 
 
 def test_a_transaction_commits_inside_its_lock_and_rolls_back_after_a_loss(django):
@@ -175,9 +127,10 @@ def test_a_transaction_commits_inside_its_lock_and_rolls_back_after_a_loss(djang
             with claviger.connect(f"postgresql://test@127.0.0.1:{sys.argv[1]}/postgres") as other:
                 print(other.lock(name).locked())
 
-        with locked_transaction(client.lock(name)):
-            add()
-            transaction.on_commit(other_process_sees)
+        commit = connection.commit
+        connection.commit = lambda: [commit(), other_process_sees()]
+        locked_transaction(client.lock(name))(add)()
+        connection.commit = commit
 
         def lose(lease):
             lease._claim.validity.lose("the test has taken it")
@@ -194,14 +147,81 @@ def test_a_transaction_commits_inside_its_lock_and_rolls_back_after_a_loss(djang
 
         import logging; logging.disable()
         locked = locked_transaction(client.lock(name))
-        for action in lost_before_the_commit, lost_after_the_commit, locked(lambda: [add(), 1 / 0]), transaction.atomic(locked(add)):
+        for action in lost_before_the_commit, lost_after_the_commit, locked(lambda: [add(), 1 / 0]):
             print(entries() if (text := failure(action)) is None else f"{entries()} {text}")
         async def view(): pass
         print(failure(lambda: locked(view)))
         """
-    is_held, before, after, failed, nested, asynchronous = lines(django(code))
+    is_held, before, after, failed, asynchronous = lines(django(code))
     assert is_held == "True" and before.startswith("1 LockLostError") and after == "2" and failed.startswith("2 ZeroDivisionError")
-    assert nested.startswith("2 TransactionManagementError") and "non_atomic_requests" in nested and "sync_to_async" in asynchronous
+    assert "sync_to_async" in asynchronous
+
+
+def test_S1_a_locked_transaction_joins_an_open_one_and_the_work_of_a_receipt(django):
+    code = """
+        import logging; logging.disable()
+        call_command("migrate", verbosity=0)
+        locked = locked_transaction(client.lock(name, timeout=0))
+        with transaction.atomic():
+            locked(add)(), locked(add)(), failure(locked(lambda: [add(), 1 / 0]))
+            print(is_held(), entries(), in_thread(entries))
+        print(is_held(), in_thread(entries))
+
+        def work(attempt):
+            with locked as lease:
+                add()
+            if attempt.number == 1:
+                lease._claim.validity.lose("the test has taken it")
+
+        print(failure(lambda: client.once(name + "/job", "v1").run(with_receipt(work))), entries())
+        until(lambda: not is_held())
+        print(client.once(name + "/job", "v1").run(with_receipt(work)).ran, entries())
+        with transaction.atomic():
+            connection.cursor().execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+            print(failure(locked(add)))
+        transaction.set_autocommit(False)
+        print(failure(locked(add)))
+        """
+    joined, committed, lost, repeated, snapshot, manual = lines(django(code))
+    assert (joined, committed, repeated) == ("True 2 0", "False 2", "True 3") and lost.startswith("LockLostError") and lost.endswith(" 2")
+    assert "REPEATABLE READ" in snapshot and "needs autocommit" in manual
+
+
+def test_transfers_in_opposite_directions_take_their_locks_in_one_order(django):
+    code = """
+        import concurrent.futures
+
+        @locked_transaction(*(client.lock(name + field, template=True) for field in ("/{source}", "/{target}")))
+        def transfer(source, target):
+            return is_held(f"/{source}") and is_held(f"/{target}")
+
+        with concurrent.futures.ThreadPoolExecutor(4) as threads:
+            print(all(threads.map(transaction.atomic(transfer), 10 * "aba", 10 * "baa")))
+        with locked_transaction(client.lock(name + "/b"), client.lock(name + "/a")) as (second, first):
+            print(first.name[-1], first.token < second.token)
+        """
+    assert lines(django(code)) == ["True", "a True"]
+
+
+def test_an_exception_that_the_rest_framework_catches_rolls_back(django):
+    code = """
+        from django.test import RequestFactory
+        from django.utils.decorators import method_decorator
+        from rest_framework import exceptions, response, views
+
+        @method_decorator(locked_transaction(client.lock(name)), name="dispatch")
+        class Transfer(views.APIView):
+            def post(self, request, raises):
+                add()
+                if raises:
+                    raise exceptions.ValidationError("the account is empty")
+                return response.Response(status=400)
+
+        for raises in True, False:
+            print(Transfer.as_view()(RequestFactory().post("/"), raises=raises).status_code, entries())
+        """
+    options = "options['REST_FRAMEWORK'] = {'DEFAULT_AUTHENTICATION_CLASSES': [], 'UNAUTHENTICATED_USER': None}"
+    assert lines(django(code, options)) == ["400 0", "400 1"]
 
 
 def test_class_based_and_async_views_work_under_atomic_requests(django):
@@ -289,7 +309,10 @@ class WithDatabase(TestCase):
         runs_anew()
         assert decorated() and client.once("paid", "v1").run(with_receipt(lambda _: "yes")).text == "yes"
         with transaction.atomic(), self.assertRaises(transaction.TransactionManagementError):
-            decorated()
+            client.once("in a transaction", "v1").run(print)
+        with transaction.atomic():
+            client.lock("plain").acquire().release()
+        assert not memory_server().is_held("plain")  # The transaction of a test never commits.
 
     test_second = test_first
 
@@ -314,3 +337,28 @@ def test_each_test_has_its_own_locks_in_memory(own_database, tmp_path, runner):
     ran = subprocess.run([sys.executable, "-m", *runner], cwd=tmp_path, env=variables, capture_output=True, text=True, timeout=2 * LIMIT)
     assert ran.returncode == 0 and ("Ran 4 tests" in ran.stderr or "6 passed" in ran.stdout), ran.stdout + ran.stderr
     assert own_database.sql("SELECT last_value FROM claviger.counter") == before
+
+
+def test_an_option_of_a_pooling_backend_does_not_reach_libpq(django):
+    assert lines(django("print(is_held())", "database['OPTIONS'] = {'MAX_CONNS': 20, 'sslmode': 'disable'}")) == ["False"]
+
+
+def test_a_setting_allows_a_longer_ttl(django, own_database):
+    code = """
+        print(failure(client.lock(name, ttl=121).acquire))
+        with client.lock(name, ttl=120) as lease:
+            print(lease.remaining > 30)
+        """
+    refusal, is_longer = lines(django(code, "options['CLAVIGER_SESSION_TTL'] = 120", own_database.port))
+    assert "CLAVIGER_SESSION_TTL" in refusal and is_longer == "True"
+
+
+def test_S1_the_locks_of_real_data_are_never_silently_in_another_store(django, client, name):
+    shell = "from django.test.utils import setup_test_environment; setup_test_environment(); print(is_held())"
+    with client.lock(name):
+        assert lines(django(shell, "del os.environ['PYTEST_CURRENT_TEST']")) == ["True"]
+    assert lines(django(shell, "del os.environ['PYTEST_CURRENT_TEST']; database['NAME'] = 'test_shop'")) == ["False"]
+    [refusal] = lines(django("print(failure(is_held))", CLAVIGER_URL="http://127.0.0.1:1"))
+    assert refusal.startswith("ImproperlyConfigured") and "CLAVIGER_DATABASE = 'default'" in refusal
+    check = "print('claviger.E001' in str(failure(lambda: call_command('check', deploy=True))))"
+    assert lines(django(check, "options['CLAVIGER_URL'] = 'local:'")) == ["True"]

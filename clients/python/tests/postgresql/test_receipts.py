@@ -82,28 +82,34 @@ def test_without_a_receipt_the_same_kill_charges_twice(django, server, sql, name
     assert sql("SELECT count(*) FROM charge") == "2"
 
 
-def test_a_kill_in_the_last_attempt_needs_a_forget_which_repeats_nothing(django, server, sql, name):
-    job = "job, task = client.once(name, '7', attempts=1), with_receipt(lambda attempt: charge(7))\n"
-    kill_after_the_commit(django, server, name, job + "job.run(task)")
-    code = """
-        try:
-            job.run(task)
-        except claviger.AttemptsExhaustedError:
-            print(job.forget(), job.run(task).text)
-        """
-    assert output_of(django(job + textwrap.dedent(code))) == ["True charged by Django"]
+def test_a_kill_in_the_last_attempt_is_a_success_by_its_receipt(django, server, sql, name):
+    code = "print(client.once(name, '7', attempts=1).run(with_receipt(lambda attempt: charge(7))).text)\n"
+    kill_after_the_commit(django, server, name, code)
+    assert output_of(django(code + "print(client.check_jobs(name)[0].state)")) == ["charged by Django", "ok"]
     assert sql("TABLE charge") == "7"
+
+
+def test_an_exit_with_0_commits_and_a_failed_callback_does_not_hide_the_commit(django, sql):
+    code = """
+        for key, end in ("exit", lambda: sys.exit(0)), ("callback", lambda: transaction.on_commit(lambda: 1 / 0)):
+            try:
+                client.once(name + key, "7", attempts=1).run(with_receipt(lambda attempt: charge(key) and end()))
+            except BaseException as error:
+                print(type(error).__name__, client.check_jobs(name + key)[0].state)
+        """
+    assert output_of(django(code)) == ["SystemExit ok", "ZeroDivisionError ok"]
+    assert sql("TABLE charge") == "exit\ncallback"
 
 
 def test_results_and_names_count_their_bytes(django, sql):
     code = """
-        for key, text in {"none": None, "empty": "", "fits": "é" * 32768, "large": "é" * 32768 + "."}.items():
+        for key, text in {"none": None, "empty": "", "fits": "é" * 32768}.items():
             job = client.once("发票", key)
             first = job.run(with_receipt(lambda attempt: text)).result
             job.forget()
             print(first == job.run(with_receipt(charge)).result, first if first is None else len(first))
         """
-    assert output_of(django(code)) == ["True None", "True 0", "True 65536", "True None"]
+    assert output_of(django(code)) == ["True None", "True 0", "True 65536"]
     assert sql("TABLE charge") == ""
     assert sql("SELECT id FROM claviger_receipt WHERE run_key = 'none' AND result IS NULL") == sha256("6:发票none")
 
@@ -121,6 +127,7 @@ def test_a_failure_a_lost_lock_and_an_outer_transaction_commit_nothing(django, s
         for call in (
             lambda: client.once(name, "failing").run(with_receipt(failing)),
             lambda: client.once(name, "late", at_most=2).run(with_receipt(late)),
+            lambda: client.once(name, "large").run(with_receipt(lambda _: charge(7) + "é" * 32768)),
             transaction.atomic(lambda: client.once(name, "nested").run(with_receipt(charge))),
         ):
             try:
@@ -128,7 +135,7 @@ def test_a_failure_a_lost_lock_and_an_outer_transaction_commit_nothing(django, s
             except Exception as error:
                 print(type(error).__name__)
         """
-    assert output_of(django(code)) == ["KeyError", "LockLostError", "TransactionManagementError"]
+    assert output_of(django(code)) == ["KeyError", "LockLostError", "ValueError", "TransactionManagementError"]
     assert sql("TABLE charge") == sql("SELECT id FROM claviger_receipt") == ""
 
 

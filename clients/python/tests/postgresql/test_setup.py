@@ -8,7 +8,7 @@ import subprocess
 import claviger
 import pytest
 from claviger._postgresql import settings
-from servers import LIMIT, PACKAGE, ROOT, until
+from servers import LIMIT, until
 from sqlalchemy import URL, make_url, text
 
 
@@ -16,12 +16,7 @@ def parameters(url):
     return claviger.connect(url)._contexts.settings.database.parameters()
 
 
-def test_the_sql_is_that_of_java(server):
-    def files(folder):
-        return {file.name: file.read_bytes() for file in folder.glob("*.sql")}
-
-    of_java = files(ROOT / "claviger-postgresql/src/main/resources/io/claviger/postgresql/schema")
-    assert of_java and files(PACKAGE / "src/claviger/_postgresql/sql") == of_java
+def test_the_sql_has_no_parameters(server):
     assert not text(claviger.schema_sql(grant=["app"])).compile().params, "Alembic would take them for parameters"
 
 
@@ -33,10 +28,10 @@ def test_the_sql_is_that_of_java(server):
         ("postgresql+asyncpg://db/shop?ssl=verify-full&prepared_statement_cache_size=0", {"host": "db", "sslmode": "verify-full"}),
         ("postgresql://db/shop?ssl=true&sslrootcert=/a+b", {"host": "db", "sslmode": "require", "sslrootcert": "/a+b"}),
         ("postgresql:///shop?host=/run/postgresql", {"host": "/run/postgresql"}),
-        (make_url("postgresql+psycopg2:///shop?host=db1:5432&host=db2:5433"), {"host": "db1,db2", "port": "5432,5433"}),
+        (make_url("postgresql+psycopg2:///shop?host=db1:5432&host=db2:5433&sslmode=require"), {"host": "db1,db2", "port": "5432,5433", "sslmode": "require"}),
         (
-            URL.create("postgresql+psycopg", "app", "a b/@%+", "db", None, "shop", {"options": "-c timezone=UTC"}),
-            {"user": "app", "password": "a b/@%+", "host": "db", "options": "-c timezone=UTC"},
+            URL.create("postgresql+psycopg", "app", "a b/@%+", "db", None, "shop", {"options": "-c timezone=UTC", "sslmode": "prefer"}),
+            {"user": "app", "password": "a b/@%+", "host": "db", "options": "-c timezone=UTC", "sslmode": "prefer"},
         ),
     ],
 )
@@ -47,7 +42,8 @@ def test_P10_a_url_has_the_meaning_that_libpq_or_sqlalchemy_gives_it(url, expect
 @pytest.mark.parametrize(
     "url, advice",
     [
-        (str(make_url("postgresql://app:secret@db/shop")), "Pass engine.url itself"),
+        (str(make_url("postgresql://app:secret@db/shop")), "Pass the engine itself"),
+        (make_url("postgresql://app:secret@db/shop"), "could log in without TLS"),
         ("postgresql://app:secret@db/shop?sslmod=require", "option 'sslmod'"),
         ("postgresql://app:se%cret@db/shop", "%25"),
         ("postgresql://app:pass@secret@db/shop", "%40"),
@@ -86,6 +82,14 @@ def test_a_driver_is_imported_only_for_a_database_and_its_absence_is_explained(s
 
 def test_the_driver_under_test_is_used(client):
     assert client._contexts.current().transport.network._dispatcher._connector._driver.__module__.endswith(os.environ["TEST_DRIVER"])
+
+
+def test_a_pickle_has_no_password_and_its_reader_uses_that_of_its_own_url(monkeypatch):
+    data = pickle.dumps(claviger.connect("postgresql://app:secret@db/shop?sslpassword=secret").lock("a"))
+    assert b"secret" not in data
+    for url, password in ("postgresql://app:own@db/shop", "own"), ("postgresql://app:own@other/shop", None):
+        monkeypatch.setenv("CLAVIGER_URL", url)
+        assert pickle.loads(data)._contexts.settings.database.parameters().get("password") == password
 
 
 def test_a_lock_is_pickled(client, name):
@@ -150,10 +154,12 @@ def test_P10_tls_checks_the_certificate_and_the_name(own_database, name, tmp_pat
             read(host, file)
 
 
-def test_a_long_ttl_is_limited_with_a_warning_and_still_renewed(server, name, caplog):
-    with claviger.connect(server.url + "&session-ttl=3s") as client, client.lock(name, ttl=3600) as lease:
+def test_a_ttl_that_the_session_would_cut_is_refused_but_the_default_follows_the_session(server, client, name):
+    for use in client.lock(name, ttl=120).acquire, client.pool(name, ["a"], ttl=120).acquire, lambda: client.once(name, "v1", ttl=120).run(print):
+        with pytest.raises(ValueError, match="raise the URL's option session-ttl"):
+            use()
+    with claviger.connect(server.url + "&session-ttl=3s") as short, short.lock(name) as lease:
         assert lease.remaining <= 3 and not lease.lost.wait(3.5)
-    assert "session-ttl" in caplog.text
 
 
 def test_a_key_beyond_the_limit_of_the_index_is_refused(client):

@@ -15,7 +15,7 @@ variable "table_name" {
 }
 
 variable "point_in_time_recovery" {
-  description = "Whether the table can be restored as of any second of the last weeks. Costs by size. A restored table repeats fencing tokens, so delete the items of its partition PARTITION/claviger-fence before any client uses it."
+  description = "Whether the table can be restored as of any second of the last weeks. Costs by size."
   type        = bool
   default     = false
 }

@@ -26,7 +26,7 @@ variable "layout" {
 }
 
 variable "point_in_time_recovery" {
-  description = "Whether the table can be restored as of any second of the last weeks. Costs by size. A restored table repeats fencing tokens, so create a new, empty table for locks instead."
+  description = "Whether the table can be restored as of any second of the last weeks. Costs by size."
   type        = bool
   default     = false
 }

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import datetime
 import functools
+import re
+import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -11,6 +13,7 @@ from .. import _arguments, _records
 from .._client import Client
 from .._errors import ClavigerError, UnavailableError
 from .._jobcheck import attempts, jobs
+from .._once import Once
 from .._postgresql import schema
 from .._postgresql.admin import DatabaseAdmin
 
@@ -35,6 +38,8 @@ class CommandRunner:
                 return self._list(options["prefix"])
             if options["command"] == "unlock":
                 return self._unlock(options["name"])
+            if options["action"] == "ls":
+                return self._list_runs(options["prefix"], _arguments.count("--per-job", options["per_job"], 1_000_000))
             return self._check(options["names"]) if options["action"] == "check" else self._forget(options["name"], options["key"])
         except ClavigerError as failure:
             self._report(str(failure))
@@ -85,12 +90,22 @@ class CommandRunner:
         self._table(("JOB", "STATE", "LAST SUCCESS", "DETAILS"), rows)
         return _NOT_FOUND if any(job.needs_attention for job in found) else _OK
 
+    def _list_runs(self, prefix: str, per_job: int) -> int:
+        found = _records.run(self._client._contexts, functools.partial(jobs.last_runs, prefix=prefix, per_job=per_job))
+        rows = [
+            (name, run.key, run.state, str(run.attempts), time.strftime("%Y-%m-%d %H:%M", time.gmtime(run.started)), run.host)
+            for name, run in found
+        ]
+        self._table(("JOB", "KEY", "STATE", "ATTEMPTS", "STARTED (UTC)", "HOST"), rows)
+        return _OK
+
     def _forget(self, name: str, key: str | None) -> int:
         name = _arguments.text("NAME", name, _arguments.MAX_NAME_LENGTH)
         if key is None:
             has_existed = _records.run(self._client._contexts, functools.partial(jobs.forget_all, name=name))
         else:
-            has_existed = self._client.once(name, key).forget()
+            # An earlier release may have stored a name or a key that `Client.once` refuses.
+            has_existed = Once(self._client.lock(name, template=False), self._client._contexts, key, 1).forget()
             self._forget_attempts(name, key)  # Also without a run, because an older client leaves them.
         what = repr(name) if key is None else f"{name!r} with the key {key!r}"
         if not has_existed:
@@ -114,5 +129,7 @@ class CommandRunner:
 
 
 def _printable(text: str) -> str:
-    """Names and labels come from other clients, and must not control the terminal."""
-    return "".join(each if each.isprintable() else each.encode("unicode_escape").decode() for each in text)
+    """Names and labels come from other clients, and must control neither the terminal nor the runner of a pipeline."""
+    text = "".join(each if each.isprintable() else each.encode("unicode_escape").decode() for each in text)
+    # As in RunnerCommandEscaper.java: runners act on `##name[` anywhere, and on `::name` at the start of a line.
+    return re.sub(r"^( *):(?=:[A-Za-z])(?!:ffff:)", r"\1\\x3a", re.sub(r"(##\w*)\[", r"\1\\x5b", text))

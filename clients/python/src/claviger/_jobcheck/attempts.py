@@ -1,4 +1,4 @@
-"""The record of a job's failed attempts, which `claviger run --keep-output` writes (O39)."""
+"""The record of a job's failed attempts, which `claviger run` writes (O39)."""
 
 from __future__ import annotations
 

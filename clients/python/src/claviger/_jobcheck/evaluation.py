@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import datetime
 
-from . import estimates
+from . import estimates, hosts
 from .history import JobHistory
 from .status import JobStatus, State
 from .stored import Run, Start
@@ -16,9 +16,11 @@ def status_of(job: JobHistory) -> JobStatus:
     state, details = _of_newest(job)
     if (missed := _overdue(job)) is not None:
         state, details = "overdue", f"{missed}; {details}" if details else missed
+    warnings = [*(hosts.warnings_of(job) if state in ("ok", "running") else ()), *filter(None, [job.schedules.alternation(job.now)])]
+    details = "; ".join(filter(None, [details, job.gaps.text(), *(f"warning: {text}" for text in warnings)]))
     if job.now < job.muted_until:
         state, details = "muted", f"until {minute(job.muted_until)} UTC" + (f"; {details}" if details else "")
-    return JobStatus(job.name, state, None if job.success is None else _datetime(job.success.end), details)
+    return JobStatus(job.name, state, None if job.success is None else _datetime(job.success.end), details, tuple(warnings), job.gaps.count)
 
 
 def minute(time: float) -> str:
@@ -37,16 +39,19 @@ def _of_newest(job: JobHistory) -> tuple[State, str]:
     if run.state == "succeeded":
         return "ok", ""
     if run.state != "running":
-        return "failed", _failure(run)
+        return "running" if run.awaits_retry(job.now) and not job.keeps_failing else "failed", _failure(run, job.now)
     running = f"attempt {run.attempts} has run on {run.host} since {minute(run.started)} UTC"
     return ("failed", f"the two previous runs failed; {running}") if job.keeps_failing else ("running", running)
 
 
-def _failure(run: Run) -> str:
-    if run.state == "abandoned":
-        return f"attempt {run.attempts} on {run.host} lost its lock"
-    status = "" if run.status is None else f" with status {run.status}"
-    return f"attempt {run.attempts} on {run.host} failed{status}" + ("" if run.reason is None else f": {run.reason}")
+def _failure(run: Run, now: float) -> str:
+    how = ", which lost its lock" if run.state == "abandoned" else "" if run.status is None else f", with status {run.status}"
+    where = f"on {run.host}{how}" + ("" if run.reason is None else f": {run.reason}")
+    if 0 < run.max_attempts <= run.attempts:
+        return f"its only attempt failed {where}" if run.attempts == 1 else f"all {run.attempts} attempts failed; the last one {where}"
+    is_planned = run.retry is not None and run.awaits_retry(now)
+    outlook = f"the next is at {_datetime(run.retry or 0):%H:%M} UTC" if is_planned else "no retry is planned"
+    return f"attempt {run.attempts} failed {where}; {outlook}"
 
 
 def _overdue(job: JobHistory) -> str | None:
@@ -75,4 +80,4 @@ def _times_of_run(start: Start) -> tuple[float, float]:
 
 
 def _datetime(time: float) -> datetime.datetime:
-    return datetime.datetime.fromtimestamp(min(max(time, 0), _YEAR_9999), datetime.timezone.utc)
+    return datetime.datetime.fromtimestamp(min(max(time, 0), _YEAR_9999), datetime.UTC)

@@ -8,10 +8,11 @@ start that has failed, or a new schedule.
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable
 
 from .._occurrences import Occurrence
 from . import estimates, stored
+from .gaps import GapHistory
+from .schedules import ScheduleHistory
 from .stored import Run, Start
 
 # With this many runs in a row without a success, a running attempt no longer makes a job healthy.
@@ -19,14 +20,16 @@ _FAILING_RUNS = 3
 
 
 class JobHistory:
-    """Takes the records in the order of their keys. With `with_keyed_runs`, runs with a key of their caller count too."""
+    """Takes the records in the order of their keys."""
 
-    def __init__(self, name: str, now: float, *, with_keyed_runs: bool) -> None:
+    def __init__(self, name: str, now: float) -> None:
         self.name, self.now = name, now
         self.newest: Run | None = None
         self.success: Run | None = None
         self.muted_until = 0.0
-        self._with_keyed_runs = with_keyed_runs
+        self.schedules = ScheduleHistory()
+        self.gaps = GapHistory()
+        self.failed_attempts = b""
         self._start: Start | None = None
         self._keyed_start: Start | None = None
         self._start_has_run = False
@@ -48,22 +51,24 @@ class JobHistory:
             self._start_has_run = any(run.key == start.run.key for run in self._last_runs)
 
     def add_keyed_start(self, value: bytes) -> None:
-        self._keyed_start = stored.start_of(value, is_periodic=False) if self._with_keyed_runs else None
+        self._keyed_start = stored.start_of(value, is_periodic=False)
 
     def add_mute(self, value: bytes) -> None:
         self.muted_until = stored.end_of_mute(value)
 
-    def add_run(self, key: str, read: Callable[[], bytes], *, expires: bool) -> None:
-        """Calls `read` only if the run can matter, because that may need a request."""
+    def add_failed_attempts(self, value: bytes) -> None:
+        self.failed_attempts = value
+
+    def add_run(self, key: str, value: bytes, *, expires: bool) -> None:
         is_newest = self.newest is not None and self.newest.key == key
         is_of_start = self._start is not None and self._start.run.key == key
         is_recent = len(key) != len(self._summarized_key) or key > self._summarized_key
-        if not (is_newest or is_of_start or is_recent or self._with_keyed_runs):
-            return
-        value = read()
+        self.gaps.add_run(key, value)
         is_keyed = not expires or b"&keep_ms=" in value
+        if not is_keyed:
+            self.schedules.add(key, value)
         by_hand = self._occurrence_of(key) if is_keyed and is_recent and not is_newest else None
-        if is_newest or is_of_start or by_hand is not None or (self._with_keyed_runs if is_keyed else is_recent):
+        if is_newest or is_of_start or by_hand is not None or is_keyed or is_recent:
             if (run := stored.run_of(key, value, expires=expires)) is not None:
                 self._start_has_run |= is_of_start
                 self._add_stored(run.within(run.occurrence or by_hand))
@@ -73,7 +78,10 @@ class JobHistory:
         known = self.newest
         assert known is not None
         if current is None or (current.state, current.token) == (known.state, known.token):
-            current = dataclasses.replace(known, state="abandoned", deadline=None)
+            if known.keep is not None and known.occurrence is None and self.now > known.started + known.keep:
+                self.newest = self.success  # Its record does not expire, so it would outlast all later runs (O29).
+                return
+            current = dataclasses.replace(known, state="abandoned" if known.state == "running" else known.state, deadline=None, retry=None)
         self._add_stored(current)
 
     @property
@@ -81,8 +89,21 @@ class JobHistory:
         return bool(self.newest or self._start or self._keyed_start)
 
     @property
+    def is_keyed(self) -> bool:
+        """Whether the job has only keys of its callers."""
+        return self.is_known and self._start is None and (self.newest is None or self.newest.occurrence is None)
+
+    @property
+    def failed_start(self) -> Start | None:
+        """The start of a host that could not run the job, until the next run is due or that host has made one."""
+        start = self._start
+        if start is None or start.error is None or start.run.occurrence is None or self.now >= start.run.occurrence.due:
+            return None
+        return None if any(run.host == start.run.host and run.started > start.run.started for run in self._last_runs) else start
+
+    @property
     def is_watched(self) -> bool:
-        """Whether a check without names covers the job."""
+        """Whether the job is periodic, and a check without names covers it."""
         newest = self.newest
         return (newest is not None and newest.watched and newest.occurrence is not None) or self.later_start is not None
 
@@ -108,7 +129,11 @@ class JobHistory:
             )
             return None if is_superseded else keyed
         start = self.later_start
-        return None if start is None or start.is_declared or self._start_has_run else start
+        if start is None or start.is_declared or self._start_has_run:
+            return None
+        own = start.run.occurrence
+        is_shared = own and newest and newest.occurrence and own.is_covered_by(newest.occurrence, newest.started, start.run.started)
+        return None if is_shared else start
 
     def sets_schedule(self, start: Start) -> bool:
         """The newest schedule replaces earlier ones. With the same schedule, only a run ends the state overdue."""
@@ -139,7 +164,7 @@ class JobHistory:
             return None
         recent = [known, *(run.occurrence for run in self._last_runs if run.occurrence)]
         gap = max(each.next - each.start for each in recent if each.schedule == known.schedule)
-        estimate = estimates.with_key(known, key, gap)
+        estimate = estimates.with_key(known, key, max(gap, self.schedules.longest_gap))
         if estimate is None or estimate.start > self.now:
             return None
         self._estimate = estimate, self._estimate[1] if self._estimate and self._estimate[0] == known else known

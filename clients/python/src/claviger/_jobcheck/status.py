@@ -23,8 +23,12 @@ class JobStatus:
     """The end of the last successful run, in UTC."""
     details: str = ""
     """An explanation for people. Its wording may change."""
+    warnings: tuple[str, ...] = ()
+    """Troubles that change no state: a host that keeps failing or cannot start the job, or two schedules that alternate."""
+    missed_runs: int = 0
+    """The runs before the newest one that were missed or have failed. They change no state, and `details` names them."""
 
     @property
     def needs_attention(self) -> bool:
-        """Whether the job is overdue, has failed or is missing, and is not muted."""
-        return self.state in ("overdue", "failed", "missing")
+        """Whether the job is overdue, has failed, is missing or has a warning, and is not muted."""
+        return self.state in ("overdue", "failed", "missing") or (bool(self.warnings) and self.state != "muted")

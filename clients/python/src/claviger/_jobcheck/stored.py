@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 from dataclasses import dataclass
 
 from .. import _runs
@@ -12,6 +13,7 @@ from . import estimates
 _FORMAT = "1"
 _STATES = ("running", "succeeded", "failed", "abandoned")
 _MAX_CLOCK_DIFFERENCE = 3600
+_RETRY_TOLERANCE = 60
 _YEAR_9999 = 253_370_764_800
 
 
@@ -31,6 +33,18 @@ class Run:
     deadline: float | None = None
     watched: bool = True
     reason: str | None = None
+    keep: float | None = None
+    retry: float | None = None
+    max_attempts: int = 0
+    """0 if it is unknown."""
+
+    def awaits_retry(self, now: float) -> bool:
+        """Whether the attempt has failed, and its host is expected to make another one (O48)."""
+        return self.state == "failed" and self.retry is not None and now < self.retry + _RETRY_TOLERANCE
+
+    def is_in_delay(self, now: float) -> bool:
+        """Whether the host surely has not begun its planned retry, so that it still holds the lock if it is alive."""
+        return self.awaits_retry(now + 2 * _RETRY_TOLERANCE)
 
     @property
     def end(self) -> float:
@@ -77,6 +91,9 @@ def run_of(key: str, value: bytes | str, *, expires: bool = False) -> Run | None
             deadline=_time(fields["deadline_ms"]) if "deadline_ms" in fields else None,
             watched=is_kept or fields.get("watched") != "false",
             reason=_text(fields.get("reason", "")).strip() or None if state == "failed" else None,
+            keep=_time(fields["keep_ms"]) if re.fullmatch(r"[1-9][0-9]{0,17}", fields.get("keep_ms", "")) else None,
+            retry=_time(fields["retry_ms"]) if "retry_ms" in fields else None,
+            max_attempts=_runs.number(fields.get("max_attempts", "0")),
         )
     except (KeyError, ValueError):
         return None
@@ -112,6 +129,16 @@ def start_of(value: bytes, *, is_periodic: bool) -> Start | None:
         return None
     start = Start(run, None if error is None else _text(error), fields.get("declared") == "true")
     return start if fields.get("format") == _FORMAT else None
+
+
+def gap_of(value: bytes) -> tuple[Occurrence, float] | None:
+    """Returns the occurrence of the success before a gap, and the time of the run after it."""
+    fields = _runs.decoded(value)
+    try:
+        success, until = _runs.occurrence_of(fields["key"], fields), _time(fields["until_ms"])
+    except (KeyError, ValueError):
+        return None
+    return (success, until) if fields.get("format") == _FORMAT and 0 <= success.start < success.next < until < _YEAR_9999 else None
 
 
 def end_of_mute(value: bytes) -> float:

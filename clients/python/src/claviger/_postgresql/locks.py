@@ -30,7 +30,6 @@ class LockCalls:
         self._dispatcher, self._workers = dispatcher, workers
         self._mutex = dispatcher.mutex
         self._endings: RecentCalls[Command | None] = RecentCalls()
-        self._has_warned_of_ttl = False
         self._warned_of_pause_at = -float("inf")
 
     def acquire(self, call: Call, timeout: float) -> Result:
@@ -129,7 +128,7 @@ class LockCalls:
             session.remove(claim, unused=True)
             claim = None
         if claim is None:
-            claim = DatabaseClaim(self._workers, call.secret, self._ttl(fields, session), _terms(fields, call.wait > 0))
+            claim = DatabaseClaim(self._workers, call.secret, min(fields["ttl_seconds"], session.ttl), _terms(fields, call.wait > 0))
             session.add(claim)
         claim.wanted_at = steady()
         return session, claim
@@ -139,19 +138,6 @@ class LockCalls:
         with self._mutex:
             if session.claims.get(claim.request_id) is claim:
                 session.remove(claim, unused=True)
-
-    def _ttl(self, fields: dict[str, Any], session: Session) -> float:
-        ttl: float = fields["ttl_seconds"]
-        if ttl > max(session.ttl, 30) and not self._has_warned_of_ttl:
-            self._has_warned_of_ttl = True
-            self._workers.warn(
-                "the lock %r gets a ttl of %g s instead of %g s. In PostgreSQL, the URL's option session-ttl limits it,"
-                " because all locks pause that long after a failover",
-                fields["name"],
-                session.ttl,
-                ttl,
-            )
-        return min(ttl, session.ttl)
 
     def _confirm(self, session: Session, timeout: float, *, needs_heartbeat: bool) -> None:
         """Makes sure that the dispatcher's knowledge is current. After a failure, that needs the database."""

@@ -2,92 +2,113 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import hashlib
 import inspect
-import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Iterator
 from typing import Any
 
 from django.db import DEFAULT_DB_ALIAS, IntegrityError, InterfaceError, OperationalError, connections, transaction
 
-from .. import _once
-from .._lease import Lease
-from .._log import log
-from .._once import MAX_RESULT_BYTES, Attempt
-from ._transactions import refuse_open_transaction
-
-_USER = "a job with a receipt"
-
-# For the lease of each attempt, the step that has last inserted or found its receipt in each database.
-_settled: weakref.WeakKeyDictionary[Lease, dict[str, object]] = weakref.WeakKeyDictionary()
+from .. import _arguments, _holds, _once, _statements, _task_endings
+from .._once import MAX_RESULT_BYTES, Attempt, Outcome, TaskWithReceipt
+from ._transactions import refuse_manual_commits
 
 
-def with_receipt(work: Callable[[Attempt], object], using: str | None = None) -> Callable[[Attempt], object]:
+def with_receipt(
+    work: Callable[[Attempt], object], using: str | None = None, *, unprotected: Collection[str] = ()
+) -> Callable[[Attempt], object]:
     """Returns a task for `Once.run` whose work on the database `using` commits at most once for the job's key.
 
     It runs `work(attempt)` in a transaction that also inserts a `Receipt`. If a host dies between that commit and the
-    record of the success, the next attempt finds the receipt, and returns its result instead of working again. A result
-    is a str or bytes, and is dropped if it has more than 64 KiB.
+    record of the success, the next call finds the receipt, even after the last attempt, and returns its result instead
+    of working again. A result is a str or bytes of up to 64 KiB. A longer one raises ValueError before the commit.
 
-    If the job's lock is lost before the commit, the work is rolled back. Within an open transaction, this function and
-    the task raise TransactionManagementError. So does a second such task of one attempt on the same database. If an attempt
-    calls the same task again after its commit, the task logs a warning, and returns the first result without working.
+    If the job's lock is lost before the commit, the work is rolled back. A run has one receipt, so only `run` may call
+    the task. Any other call raises TypeError.
+
+    unprotected: the aliases of other databases to which the work may write, as for a log. Those writes can be repeated.
+        A write to any other database raises TransactionManagementError.
     """
-    alias = using or DEFAULT_DB_ALIAS
     _once.check_task(work)
     if inspect.iscoroutinefunction(work):
         raise TypeError("a transaction of Django needs a plain function. In a coroutine, run the job through sync_to_async")
-    refuse_open_transaction(alias, _USER)  # Usually that is just before the job, so it uses up no attempt.
-    step = object()  # The task itself could refer to the lease, and so keep its entry for ever.
+    if isinstance(unprotected, str):
+        raise TypeError(f"unprotected must be a list of aliases, such as [{unprotected!r}]")
+    return _DjangoTask(work, using or DEFAULT_DB_ALIAS, unprotected)
 
-    def earlier_result(attempt: Attempt, receipt: Any) -> bytes | None:
-        name = attempt.lease.name
-        settled = _settled.setdefault(attempt.lease, {})
-        if settled.get(alias, step) is not step:  # It would take the receipt of the first step for its own, and skip its work.
-            raise transaction.TransactionManagementError(
-                f"a run of the job {name!r} has only one receipt in the database {alias!r}, and an earlier step has committed"
-                " with it. Give this step a job of its own. You can also put both steps into one with_receipt, but only for"
-                " future runs, because this run would skip them. To retry a single step, call with_receipt once, and repeat"
-                " the task that it returns"
-            )
-        if alias in settled:
-            log.warning("The job %r has already committed its receipt in this run, so a further call of its task does no work", name)
-        settled[alias] = step
-        return None if receipt.result is None else bytes(receipt.result)
 
-    def task(attempt: Attempt) -> object:
-        from .models import Receipt  # The package is imported before the apps are ready.
+class _DjangoTask(TaskWithReceipt):
+    def __init__(self, work: Callable[[Attempt], object], alias: str, unprotected: Collection[str]) -> None:
+        self._work, self._alias, self._unprotected = work, alias, unprotected
 
-        refuse_open_transaction(alias, _USER)
-        name = attempt.lease.name
-        receipt_id = hashlib.sha256(f"{len(name.encode())}:{name}{attempt.key}".encode()).hexdigest()
-        receipts = Receipt.objects.using(alias)
+    def check(self) -> None:
+        refuse_manual_commits(self._alias, "a job with a receipt")
+
+    def find_receipt(self, name: str, key: str) -> Outcome | None:
+        query = self._receipts().filter(id=_receipt_id(name, key))
         try:
-            earlier = receipts.filter(id=receipt_id).first()
+            receipt = query.first()
         except (InterfaceError, OperationalError):
             # A stand-by can wait for hours, and the restart that has stopped the holder has broken its connection too.
-            connections[alias].close()
-            earlier = receipts.filter(id=receipt_id).first()
-        if earlier:
-            return earlier_result(attempt, earlier)
+            connections[self._alias].close()
+            receipt = query.first()
+        return None if receipt is None else Outcome(False, key, None if receipt.result is None else bytes(receipt.result))
+
+    def perform(self, attempt: Attempt) -> object:
+        name, key, leaving = attempt.lease.name, attempt.key, None
+        if (earlier := self.find_receipt(name, key)) is not None:
+            return earlier.result
         try:
-            with transaction.atomic(alias, durable=True):
-                value = work(attempt)
-                _once.check_finished(value)
-                result = _storable(value)
-                receipts.create(id=receipt_id, job=name, run_key=attempt.key, result=result)
+            with transaction.atomic(self._alias, durable=True), self._refusing_other_writes():
+                try:
+                    value = self._work(attempt)
+                except SystemExit as failure:
+                    if not _task_endings.is_chosen_exit(failure, attempt.lease._claim):
+                        raise
+                    value, leaving = None, failure
+                _task_endings.wait_for(value)
+                self._receipts().create(id=_receipt_id(name, key), job=name, run_key=key, result=_stored(value))
                 attempt.lease.check()
-                _settled.setdefault(attempt.lease, {})[alias] = step  # The commit can succeed, and raise all the same.
+                _holds.check_kept()
         except IntegrityError:
             # An attempt that had lost its lock in a pause has committed first.
-            if earlier := receipts.filter(id=receipt_id).first():
-                return earlier_result(attempt, earlier)
+            if (earlier := self.find_receipt(name, key)) is not None:
+                return earlier.result
             raise
-        return result if isinstance(value, (str, bytes, bytearray)) else value  # The job warns of another value.
+        if leaving is not None:
+            raise leaving
+        return value
 
-    return task
+    def _receipts(self) -> Any:
+        from .models import Receipt  # The package is imported before the apps are ready.
+
+        return Receipt.objects.using(self._alias)
+
+    @contextlib.contextmanager
+    def _refusing_other_writes(self) -> Iterator[None]:
+        """A router can send the work to a database whose writes would commit at once, and again in the next attempt."""
+        with contextlib.ExitStack() as wrappers:
+            for alias in set(connections) - {self._alias, *self._unprotected}:
+                wrappers.enter_context(connections[alias].execute_wrapper(functools.partial(self._refuse_write, alias)))
+            yield
+
+    def _refuse_write(self, alias: str, execute: Callable[..., object], statement: object, *rest: object) -> object:
+        if _statements.is_write(statement):
+            raise transaction.TransactionManagementError(
+                f"the work writes to the database {alias!r}, but its receipt is in {self._alias!r}, so the write could be"
+                f" repeated. Pass using={alias!r} to with_receipt, or unprotected=[{alias!r}] if a repetition does no harm"
+            )
+        return execute(statement, *rest)
 
 
-def _storable(value: object) -> bytes | None:
-    data = value.encode() if isinstance(value, str) else value
-    return bytes(data) if isinstance(data, (bytes, bytearray)) and len(data) <= MAX_RESULT_BYTES else None
+def _receipt_id(name: str, key: str) -> str:
+    return hashlib.sha256(f"{len(name.encode())}:{name}{key}".encode()).hexdigest()
+
+
+def _stored(value: object) -> bytes | None:
+    result = _task_endings.result_of(value)
+    if not isinstance(result, _task_endings.KEPT):
+        return None
+    return _arguments.data("the work is rolled back, because its result", result, MAX_RESULT_BYTES)

@@ -8,21 +8,26 @@ from collections.abc import Mapping
 from typing import Any
 
 from django.conf import settings
+from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 from django.db import DEFAULT_DB_ALIAS, connections
 
-from .. import _settings
+from .. import _arguments, _settings
 from .._postgresql import drivers
-from .._postgresql.settings import DatabaseAddress, DatabaseSettings
+from .._postgresql.settings import MAX_SESSION_TTL, SESSION_TTL, DatabaseAddress, DatabaseSettings, of_libpq
 
 LOCAL = "local:"
-
-# Django passes these to the driver, beside the keywords of libpq.
-_DRIVER_ARGUMENTS = ("context", "cursor_factory", "connection_factory", "prepare_threshold", "autocommit", "row_factory")
 
 
 def url() -> Any:
     return getattr(settings, "CLAVIGER_URL", None) or None
+
+
+def check_deployment(**_: object) -> list[checks.CheckMessage]:
+    if url() != LOCAL:
+        return []
+    message = f"CLAVIGER_URL is {LOCAL!r}, so each process has locks and jobs of its own."
+    return [checks.Error(message, hint="Use PostgreSQL or a server in production.", id="claviger.E001")]
 
 
 def read() -> _settings.Settings:
@@ -31,6 +36,12 @@ def read() -> _settings.Settings:
             return _settings.read(url(), {"reconnect_timeout": _settings.RECONNECT_TIMEOUT}, variables={})
         except (ValueError, TypeError) as mistake:
             raise ImproperlyConfigured(f"the setting CLAVIGER_URL is wrong: {mistake}") from None
+    if os.environ.get("CLAVIGER_URL", "").strip() and not getattr(settings, "CLAVIGER_DATABASE", None):
+        raise ImproperlyConfigured(
+            "the environment variable CLAVIGER_URL is set, which claviger.connect() and the command line follow, but Django"
+            " would take its locks in the default database. In the settings, write CLAVIGER_URL = os.environ['CLAVIGER_URL'],"
+            " or CLAVIGER_DATABASE = 'default' if the locks are meant to be apart"
+        )
     alias, changes = _chosen_database()
     wrapper = _wrapper(alias, changes)
     if wrapper.vendor != "postgresql":
@@ -41,6 +52,8 @@ def read() -> _settings.Settings:
     drivers.load()
     database = DatabaseSettings(
         functools.partial(_parameters, alias, changes),
+        session_ttl=_session_ttl(),
+        ttl_option="the setting CLAVIGER_SESSION_TTL",
         role=wrapper.settings_dict["OPTIONS"].get("assume_role"),
         # `migrate` would not help if it has run already, or if it goes to another database than the locks.
         install_advice="manage.py claviger schema --install",
@@ -50,6 +63,13 @@ def read() -> _settings.Settings:
     return _settings.Settings(
         (address,), None, None, None, _settings.CONNECT_TIMEOUT, _settings.RECONNECT_TIMEOUT, database=database
     )
+
+
+def _session_ttl() -> float:
+    try:
+        return _arguments.seconds("CLAVIGER_SESSION_TTL", getattr(settings, "CLAVIGER_SESSION_TTL", SESSION_TTL), 1, MAX_SESSION_TTL)
+    except (ValueError, TypeError) as mistake:
+        raise ImproperlyConfigured(str(mistake)) from None
 
 
 def _chosen_database() -> tuple[str, Mapping[str, object]]:
@@ -74,8 +94,4 @@ def _wrapper(alias: str, changes: Mapping[str, object]) -> Any:
 
 
 def _parameters(alias: str, changes: Mapping[str, object]) -> dict[str, str]:
-    return {
-        name: os.fspath(value) if isinstance(value, os.PathLike) else str(value)
-        for name, value in _wrapper(alias, changes).get_connection_params().items()
-        if name not in _DRIVER_ARGUMENTS and value is not None
-    }
+    return of_libpq(_wrapper(alias, changes).get_connection_params())

@@ -1,16 +1,19 @@
 """Keeps the locks and records of tests in memory, as Django does with mail.
 
 In the test database, the success of a job would outlast the rollback of its test, and the open connection would block
-the final DROP DATABASE. Django offers no public way to detect tests or their ends, so this module, and no other, uses
-two private names. It changes nothing outside of tests.
+the final DROP DATABASE. Nothing changes outside of tests.
 """
 
 from __future__ import annotations
 
 import functools
+import os
 import sys
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from django.db import DEFAULT_DB_ALIAS, connections
+
+from .. import _django_internals
 from .._process import ContextRegistry
 from ..testing import MemoryServer
 
@@ -29,8 +32,11 @@ _current: dict[None, Memory] = {}
 
 
 def is_active() -> bool:
-    """Returns whether `setup_test_environment` has run. `mail.outbox` is no proof, because a mail backend creates it."""
-    return hasattr(getattr(sys.modules.get("django.test.utils"), "_TestState", None), "saved_data")
+    """A shell can call `setup_test_environment` too, as in Django's tutorial. Its data is real, so its locks must be."""
+    if not _django_internals.is_test_environment():
+        return False
+    has_runner = "django.test.runner" in sys.modules or "pytest_django" in sys.modules or "PYTEST_CURRENT_TEST" in os.environ
+    return has_runner or _django_internals.is_test_database(connections[DEFAULT_DB_ALIAS])
 
 
 def memory() -> Memory:
@@ -46,16 +52,4 @@ def reset() -> None:
 
 @functools.cache
 def _reset_after_each_test() -> None:
-    from django.test import SimpleTestCase
-
-    base: Any = SimpleTestCase
-    original = base._post_teardown
-
-    @functools.wraps(original)
-    def post_teardown(test: Any) -> None:
-        try:
-            original(test)
-        finally:
-            reset()
-
-    base._post_teardown = post_teardown
+    _django_internals.call_after_each_test(reset)

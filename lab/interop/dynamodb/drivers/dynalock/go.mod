@@ -1,6 +1,6 @@
 module claviger.io/lab/dynalock
 
-go 1.21
+go 1.27
 
 require (
 	github.com/aws/aws-sdk-go v1.40.9

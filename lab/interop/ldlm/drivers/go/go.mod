@@ -1,6 +1,6 @@
 module claviger.io/lab/ldlm
 
-go 1.25.0
+go 1.27
 
 tool (
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc

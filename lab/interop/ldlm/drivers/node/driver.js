@@ -24,8 +24,10 @@ function open(ask) {
   const credentials = tls
     ? grpc.credentials.createSsl(read(tls.ca_file), read(tls.key_file), read(tls.cert_file))
     : grpc.credentials.createInsecure();
+  // grpc-js sends an IP address as the name of the server, which Node refuses.
+  const address = tls ? ask.address.replace('127.0.0.1', 'localhost') : ask.address;
   // Without a pool of its own, clients of one process may share a connection, and so a session.
-  const client = new ldlm.LDLM(ask.address, credentials, { 'grpc.use_local_subchannel_pool': 1 });
+  const client = new ldlm.LDLM(address, credentials, { 'grpc.use_local_subchannel_pool': 1 });
   const metadata = new grpc.Metadata();
   if (ask.password !== undefined) {
     metadata.set('authorization', ask.password);

@@ -47,7 +47,7 @@ class EntitiesTest {
             return List.of(ticket);
         }
 
-        @Idempotent("seat/{#key}")
+        @Idempotent(value = "seat/{#key}", request = "#id")
         @Transactional
         public Optional<Ticket> addSeat(String key, long id) {
             Ticket ticket = entities.find(Ticket.class, id);

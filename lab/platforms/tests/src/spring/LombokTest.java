@@ -23,11 +23,8 @@ import lombok.NoArgsConstructor;
 import lombok.Value;
 import lombok.experimental.SuperBuilder;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Import;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -38,7 +35,6 @@ import org.springframework.transaction.annotation.Transactional;
     "spring.datasource.hikari.connection-init-sql=" + Shop.RECEIPTS
 })
 @Import(LombokTest.Payments.class)
-@ExtendWith(OutputCaptureExtension.class)
 class LombokTest {
     @Value
     public static class UserId {
@@ -87,7 +83,7 @@ class LombokTest {
             return Card.builder().id(UUID.randomUUID()).amount(4200).isSettled(true).build();
         }
 
-        @Idempotent(value = "invoice/{#user}", request = "#order")
+        @Idempotent(value = "invoice/{#user}", request = "#order", ignore = "arrived")
         @Transactional
         public Invoice invoice(UserId user, Order order) {
             return new Invoice(UUID.randomUUID(), Instant.now(), new BigDecimal("42.00"));
@@ -107,7 +103,7 @@ class LombokTest {
     }
 
     @Test
-    void aRepetitionEqualsTheFirstResult(@Autowired Payments payments, CapturedOutput log) {
+    void aRepetitionEqualsTheFirstResult(@Autowired Payments payments) {
         UserId user = new UserId(UUID.randomUUID());
         List<Supplier<Object>> calls = List.of(
                 () -> payments.invoice(user, new Order("ann", System.nanoTime())),
@@ -118,6 +114,5 @@ class LombokTest {
             assertThat(call.get()).isEqualTo(first).isNotSameAs(first);
         }
         assertThatThrownBy(() -> payments.invoice(user, new Order("bob", 0))).isInstanceOf(IdempotencyKeyReusedException.class);
-        assertThat(log.getAll()).doesNotContain("ReceiptWarnings");
     }
 }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.claviger.CurrentLeases;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.once.JobRuns;
 import io.claviger.spring.Idempotent;
 import io.claviger.spring.LockBusyException;
 import io.claviger.spring.Locked;
+import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.io.IOException;
@@ -20,11 +20,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.hibernate.proxy.HibernateProxy;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.annotation.AliasFor;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -46,17 +45,12 @@ class ReceiptsTest {
     @Locked(value = "mail", once = "v1")
     @Retention(RetentionPolicy.RUNTIME)
     @interface Mail {
-        boolean receipt() default true;
-
-        int limit() default 5;
+        String limit() default "5 pages";
     }
 
-    @Locked("print")
-    @Retention(RetentionPolicy.RUNTIME)
-    @interface Print {
-        String receipt() default "paper";
-
-        String limit() default "5 pages";
+    static class Mails {
+        @Mail
+        public void send() {}
     }
 
     @Locked(value = "invoice/{#id}", once = "{#id}")
@@ -96,16 +90,6 @@ class ReceiptsTest {
             entities.clear();
             return List.of(entities.getReference(Shop.Ticket.class, ticket.id));
         }
-
-        @Mail
-        public String mail() {
-            return "sent";
-        }
-
-        @Print
-        public boolean isExclusive() {
-            return CurrentLeases.get().get(0).isExclusive();
-        }
     }
 
     @Autowired
@@ -121,17 +105,18 @@ class ReceiptsTest {
     private EntityManagerFactory factory;
 
     @Test
-    void onlyAnAliasSetsAReceiptOrALimit() {
-        assertThat(invoices.mail()).isEqualTo("sent");
-        assertThat(invoices.isExclusive()).isTrue();
+    void aMemberWithTheNameOfOneOfLockedIsRefused() {
+        new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(ClavigerAutoConfiguration.class))
+                .withPropertyValues("claviger.url=local:")
+                .withBean(Mails.class)
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("@AliasFor"));
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void aProxyOfAnEntityIsNoSubclass(CapturedOutput log) {
+    void aProxyOfAnEntityIsNoSubclass() {
         assertThat(invoices.tickets("k")).singleElement().isInstanceOf(HibernateProxy.class);
         assertThat(invoices.tickets("k")).singleElement().isExactlyInstanceOf(Shop.Ticket.class);
-        assertThat(log.getAll()).doesNotContain("ReceiptWarnings");
     }
 
     @Test

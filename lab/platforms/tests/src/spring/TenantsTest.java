@@ -25,7 +25,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -132,7 +131,7 @@ class TenantsTest {
         @PersistenceContext
         private EntityManager entities;
 
-        @Idempotent("invoice/{#id}")
+        @Idempotent(value = "invoice/{#id}", request = "null")
         @Transactional
         public String request(long id, Runnable check) {
             return charge(id, check);
@@ -182,14 +181,21 @@ class TenantsTest {
         assertChargedOnce("NORTH");
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void aLookupDetachesNoEntityOfTheCaller(Annotation annotation) {
+    @Test
+    void aJobIsRefusedAfterItsRequestHasReadAnEntity() {
+        assertThatThrownBy(() -> request(true, () -> {
+            entities.find(Shop.Charge.class, 0L);
+            return invoices.job(id, () -> {});
+        })).hasMessageContaining("spring.jpa.open-in-view=false");
+    }
+
+    @Test
+    void aLookupDetachesNoEntityOfTheCaller() {
         for (int call = 1; call <= 2; call++) {
             request(true, () -> {
                 Shop.Charge loaded = entities.find(Shop.Charge.class, 0L);
                 Runnable isAttached = () -> assertThat(entities.contains(loaded)).isTrue();
-                String result = charge(annotation, isAttached);
+                String result = invoices.request(id, isAttached);
                 isAttached.run();
                 return result;
             });
@@ -218,7 +224,7 @@ class TenantsTest {
         EntityManager ofRequest = factory.createEntityManager();
         TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(ofRequest));
         try {
-            ofRequest.find(Shop.Charge.class, 0L);
+            ofRequest.createNativeQuery("SELECT 1").getSingleResult();
             return controller.get();
         } finally {
             TransactionSynchronizationManager.unbindResource(factory);

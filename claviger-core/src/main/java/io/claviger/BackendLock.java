@@ -3,7 +3,7 @@ package io.claviger;
 import io.claviger.backend.GrantFuture;
 import io.claviger.backend.TimeLimitedLease;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.LimitShares;
+import io.claviger.engine.LimitShares;
 import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.spi.AcquireRequest;
@@ -33,7 +33,7 @@ final class BackendLock extends AbstractDistributedLock implements DistributedSe
 
     private BackendLock(
             LockBackend backend, String name, int permits, int capacity, LockOptions options, boolean isLimit) {
-        super(backend.executor(), name);
+        super(backend.executor(), name, options);
         this.backend = backend;
         this.permits = permits;
         this.capacity = capacity;

@@ -1,8 +1,8 @@
 package io.claviger;
 
-import io.claviger.internal.Reasons;
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.UrlFailure;
+import io.claviger.internal.failure.Reasons;
+import io.claviger.internal.failure.UrlFailure;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.spi.LockBackendProvider;
 import java.util.Map;
 import java.util.Optional;

@@ -9,34 +9,23 @@ import java.util.Optional;
  * The leases under which the current thread runs a task. Guards of storage read their fencing tokens here, so the code
  * of the task need not pass them as arguments.
  *
- * <p>{@link LockClient#runLocked(String, LockedTask)} and {@code tryRunLocked} add their lease. Any other code can do
- * the same:
+ * <p>{@link LockClient#runLocked(String, LockedTask)} and {@code tryRunLocked} add their lease. Other code does the same
+ * to move a lease to the thread that works under it:
  *
  * <pre>{@code
- * try (Lease lease = client.lock("orders/7").acquire()) {
+ * try (lease) {
  *     CurrentLeases.run(lease, held -> work.pay(orders, 7));
  * }
  * }</pre>
  *
- * <p>Other threads that the task starts or uses do not see its leases.
+ * <p>Fences also see an exclusive lease that is not manual in the thread whose blocking call has acquired it, until the lease is closed or first
+ * passed to this class. {@link #get} does not list such a lease. Other threads that the task starts or uses do not see its leases.
  */
 public final class CurrentLeases {
-    private static final class ExpiringHold extends ThreadHold {
-        ExpiringHold(Lease lease) {
-            super(lease, Optional.empty());
-        }
-
-        @Override
-        public boolean hasTimeToLive() {
-            return true;
-        }
-    }
-
     private CurrentLeases() {}
 
     /** Returns the leases of the current thread, the first acquired first. The result does not change later. */
     public static List<Lease> get() {
-        removeEnded();
         return ThreadHolds.find(ThreadHold.class, ThreadHold::isCurrent).stream()
                 .map(ThreadHold::lease)
                 .distinct()
@@ -64,24 +53,8 @@ public final class CurrentLeases {
      * @return an action that removes the lease. Run it once, in any thread
      */
     public static Runnable add(Lease lease) {
-        return add(new ThreadHold(lease, Optional.empty()));
-    }
-
-    /**
-     * Like {@link #add(Lease)}, but the end of the lease also removes it. It is for locks that their holder may leave
-     * to expire. Guards of storage do not protect the writes that follow the end of the lease.
-     */
-    public static Runnable addWhileValid(Lease lease) {
-        removeEnded();
-        return add(new ExpiringHold(lease));
-    }
-
-    private static Runnable add(ThreadHold hold) {
+        ThreadHold hold = new ThreadHold(lease, Optional.empty());
         hold.add();
         return hold::remove;
-    }
-
-    private static void removeEnded() {
-        ThreadHolds.find(ExpiringHold.class, ThreadHold::hasExpired).forEach(ThreadHold::remove);
     }
 }

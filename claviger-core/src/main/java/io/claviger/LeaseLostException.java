@@ -1,6 +1,6 @@
 package io.claviger;
 
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import java.time.Duration;
 
 /** The lease was lost, so its holder must stop. A method of {@link Lease} that throws this had no effect. */

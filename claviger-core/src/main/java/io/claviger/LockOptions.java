@@ -34,7 +34,7 @@ public record LockOptions(
 
     /** The defaults: a grant has no lease and lasts as long as its client. */
     public static final LockOptions DEFAULT =
-            new LockOptions(Optional.empty(), Renewal.AUTOMATIC, Optional.empty(), Optional.empty());
+            new LockOptions(Optional.empty(), Renewal.AUTOMATIC, Optional.empty(), Optional.empty(), Optional.empty());
 
     /** Specifies how a lease is renewed before it expires. */
     public enum Renewal {
@@ -67,32 +67,16 @@ public record LockOptions(
         atMost.ifPresent(time -> checkPositive("the time limit 'atMost'", time));
     }
 
-    /**
-     * Creates options without a time limit.
-     *
-     * @throws IllegalArgumentException if the lease, the actor or the minimum hold time is not allowed
-     */
-    public LockOptions(Optional<Duration> lease, Renewal renewal, Optional<String> actor, Optional<Duration> atLeast) {
-        this(lease, renewal, actor, atLeast, Optional.empty());
-    }
-
-    /**
-     * Creates options without a minimum hold time.
-     *
-     * @throws IllegalArgumentException if the lease or the actor is not allowed
-     */
-    public LockOptions(Optional<Duration> lease, Renewal renewal, Optional<String> actor) {
-        this(lease, renewal, actor, Optional.empty());
-    }
-
     /** Returns options with a lease that the client renews automatically. */
     public static LockOptions lease(Duration lease) {
-        return new LockOptions(Optional.of(lease), Renewal.AUTOMATIC, Optional.empty(), Optional.empty());
+        return new LockOptions(
+                Optional.of(lease), Renewal.AUTOMATIC, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /** Returns options with a lease that only {@link Lease#renew()} renews. */
     public static LockOptions manualLease(Duration lease) {
-        return new LockOptions(Optional.of(lease), Renewal.MANUAL, Optional.empty(), Optional.empty());
+        return new LockOptions(
+                Optional.of(lease), Renewal.MANUAL, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /**

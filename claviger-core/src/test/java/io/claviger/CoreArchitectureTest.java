@@ -33,7 +33,13 @@ class CoreArchitectureTest {
 
     @Test
     void theLowestPackagesNeedNothingOfTheApi() {
-        String[] lowest = {"io.claviger.engine", "io.claviger.internal", "io.claviger.tls", "io.claviger.wire"};
+        String[] lowest = {
+            "io.claviger.engine",
+            "io.claviger.internal.failure",
+            "io.claviger.internal.text",
+            "io.claviger.tls",
+            "io.claviger.wire"
+        };
         noClasses()
                 .that(resideInAnyPackage(lowest))
                 .should()
@@ -81,12 +87,21 @@ class CoreArchitectureTest {
     }
 
     @Test
+    void nothingElseUsesTheLocalBackend() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.claviger.local")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.claviger.local")
+                .check(CORE);
+    }
+
+    @Test
     void backendsDoNotUseTheTableOfHolds() {
         noClasses()
                 .that()
                 .resideInAnyPackage("io.claviger.spi", "io.claviger.backend", "io.claviger.local")
-                .and()
-                .areNotAnnotatedWith(Deprecated.class)
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(HOLDS)

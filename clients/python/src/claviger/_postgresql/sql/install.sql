@@ -46,7 +46,7 @@ complete := installed = 3
             open_session, exchange, sweep, unlock, begin_safely, commit_exchange, commit_resume, commit_open,
             commit_sweep, commit_unlock, readable, field, list_runs, schema_version, holders, records,
             list_claims, list_sessions, status, short_acquire, short_release, commit_acquire, commit_release,
-            list_live}'::text[]) name
+            list_live, has_crashed_unsynced}'::text[]) name
         WHERE to_regproc($$"claviger".$$ || name) IS NULL)
     AND NOT EXISTS (SELECT FROM pg_proc
         WHERE oid = to_regproc($$"claviger".exchange$$) AND proacl IS NULL AND pg_has_role(proowner, 'USAGE'));

@@ -23,6 +23,14 @@ EXCEPTION WHEN OTHERS THEN
     RETURN false;
 END $$;
 
+-- Returns whether this server has recovered from a crash, in which it may have lost commits.
+CREATE OR REPLACE FUNCTION has_crashed_unsynced() RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN NOT current_setting('fsync')::boolean AND pg_last_wal_replay_lsn() IS NOT NULL;
+EXCEPTION WHEN OTHERS THEN
+    RETURN false;
+END $$;
+
 CREATE OR REPLACE FUNCTION note_origin(last_ended bigint, known text[]) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     DELETE FROM origin;
@@ -99,7 +107,8 @@ BEGIN
         OR EXISTS (SELECT FROM unnest('{1, 2, 4}'::int[]) part
                    WHERE split_part(s.lineage, '/', part) IS DISTINCT FROM split_part(lineage(), '/', part));
     promoted := s.lineage <> lineage() OR (s.started <> pg_postmaster_start_time() AND has_moved(o.addresses));
-    IF restored OR (promoted AND s.pause > '0') THEN
+    IF restored OR (promoted AND s.pause > '0')
+       OR (NOT promoted AND s.started <> pg_postmaster_start_time() AND has_crashed_unsynced()) THEN
         -- Confirmed grants and releases may be missing. Begin without sessions, when all holders have stopped (P3).
         s.paused_until := greatest(s.paused_until, t + coalesce(nullif(s.pause, '0'), usual), t + s.longest_ttl,
                                    later(t, (SELECT max(ttl) FROM session)));

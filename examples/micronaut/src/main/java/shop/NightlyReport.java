@@ -22,7 +22,6 @@ class NightlyReport {
     void run() throws InterruptedException, SQLException {
         client.oncePer("daily-report", CalendarPeriod.DAY)
                 .withClock(Clock.systemUTC())
-                .outlastingOutages()
                 .run(attempt -> accounts.report(attempt.key()));
     }
 }

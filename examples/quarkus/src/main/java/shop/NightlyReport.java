@@ -27,7 +27,6 @@ class NightlyReport {
         if (!stopped) {
             Instant next = start.getTrigger().getNextFireTime();
             client.onceAt("report", start.getScheduledFireTime(), next)
-                    .outlastingOutages()
                     .run(attempt -> accounts.report(attempt.key()));
         }
     }

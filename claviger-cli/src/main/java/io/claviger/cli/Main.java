@@ -26,8 +26,9 @@ public final class Main {
     public static void main(String[] args) {
         Supervisor.connect(args);
         JvmNetworkProperties.apply();
-        if (System.getProperty(PostgresClassPreloader.PROPERTY) != null) {
-            PostgresClassPreloader.run();
+        String training = System.getProperty(CacheTrainer.PROPERTY);
+        if (training != null) {
+            CacheTrainer.run(training);
         }
         switch (System.getProperty(ProgramName.PROPERTY, "claviger")) {
             case "tcpnetlock_do" -> {

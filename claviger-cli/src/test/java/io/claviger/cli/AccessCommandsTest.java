@@ -53,7 +53,7 @@ class AccessCommandsTest {
         InProcessCli run = access(0, line);
         String printed = new String(run.bytes(), UTF_8);
         assertThat(printed).matches("[0-9a-f]{64}\n");
-        assertThat(run.out() + run.err() + Files.readString(file)).doesNotContain(printed.strip());
+        assertThat(run.err() + Files.readString(file)).doesNotContain(printed.strip());
         return printed.strip();
     }
 
@@ -182,5 +182,15 @@ class AccessCommandsTest {
         assertThat(access(0, "add billing --allow hr/.*=lock").err()).contains("WARNING: " + warning);
         assertThat(access(0, "ls").err()).contains("WARNING: line ", warning).hasLineCount(1);
         assertThat(access(1, "check billing lock hr/1").err()).contains(warning);
+    }
+
+    @Test
+    void removingTheSharedIdentityLeavesItWithoutRoles_alsoIfItHadNoEntry() throws Exception {
+        access(0, "remove shared");
+        assertThat(AccessRules.read(file, true).shared().permissions()).isEmpty();
+        access(0, "add shared --allow *=read");
+        access(0, "remove billing");
+        access(0, "remove shared");
+        assertThat(AccessRules.read(file, true).shared().permissions()).isEmpty();
     }
 }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -416,6 +417,23 @@ class AdminCommandsTest {
         assertThat(String.valueOf(bench.get("own_names"))).contains("threads=3", "cycles_per_second=");
         assertThat(String.valueOf(bench.get("one_name"))).contains("hand_offs_per_second=", "fairness=");
         assertThat(list(json("ls", "--json"), "locks")).isEmpty();
+    }
+
+    @Test
+    @Tag("full")
+    void topFindsABusyLockBehindThousandsOfOthers_andSaysThatItsListIsIncomplete() throws Exception {
+        CompletableFuture.allOf(IntStream.range(0, 5_100)
+                        .mapToObj(number -> client.lock("idle/" + number).acquireAsync())
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+        client.lock("wanted").acquire();
+        var waiting = client.lock("wanted").acquireAsync();
+        await().until(() -> server.waiters("wanted") == 1);
+
+        assertThat(run("top", "--once", "--interval", "100ms").out())
+                .containsPattern("NAME .*\nwanted ")
+                .contains("incomplete: 17 of 5,001 names by waiters");
+        waiting.cancel(false);
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.claviger.fixtures.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -105,5 +106,18 @@ class AdminOnTableE2eTest {
             }
             assertThat(holder.await().err()).contains("an administrator revoked it");
         }
+    }
+
+    @Test
+    void anItemThatWasTakenOutBeforeItsPoolWasUsedIsFound() throws Exception {
+        claviger(0, "run --at-least 1h gpus/.item/gpu0 -- true");
+        assertThat(claviger(0, "why gpus")).contains("is a pool", "gpu0: ");
+        try (ScriptedTableRelay withoutScans = new ScriptedTableRelay((operation, request) ->
+                Optional.of("AccessDeniedException").filter(denial -> operation.equals("Scan")))) {
+            assertThat(claviger(0, "why other --url " + withoutScans.url(table)))
+                    .isEqualTo("other is free\n");
+        }
+        assertThat(claviger(0, "unlock gpus --all")).contains("from 1 holder. It is free now");
+        claviger(0, "run --no-wait --one-of gpu0 gpus -- true");
     }
 }

@@ -113,17 +113,21 @@ class BackupCommandsTest {
     }
 
     @Test
-    void anotherConfiguredDirectoryCausesAWarning_andIsNotUsed() throws Exception {
+    void withAnotherConfiguredDirectory_theDefaultMustBeNamed() throws Exception {
         Path config = serverFile("data-dir: ~/production");
-        Path file = folder.resolve("file");
+        Path file = Files.writeString(folder.resolve("file"), "the last backup");
         Path usual = folder.resolve("state/claviger");
-        String warning = "WARNING: using " + usual + ", but ";
 
-        assertThat(atHome(0, Map.of(), "restore", "--now", backup())).contains(warning, "add --config " + config);
-        assertThat(atHome(0, Map.of(), "backup", file)).contains(warning, folder + "/production");
+        assertThat(atHome(2, Map.of(), "restore", "--now", backup()))
+                .contains("add --config " + config, "add --data-dir " + usual);
+        assertThat(usual).doesNotExist();
+        assertThat(atHome(0, Map.of(), "restore", "--now", "--data-dir", usual, backup()))
+                .startsWith("restored");
+        assertThat(atHome(2, Map.of(), "backup", file)).contains(folder + "/production");
         Path moved = Files.move(config, folder.resolve("moved.yaml"));
         Map<String, String> variable = Map.of("CLAVIGER_CONFIG", moved.toString());
-        assertThat(atHome(0, variable, "backup", file)).contains(warning + moved);
+        assertThat(atHome(2, variable, "backup", file)).contains("add --config " + moved);
+        assertThat(file).hasContent("the last backup");
         assertThat(atHome(0, variable, "backup", "--data-dir", usual, file)).startsWith("wrote");
         assertThat(folder.resolve("production")).doesNotExist();
     }
@@ -131,7 +135,7 @@ class BackupCommandsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"", "text-port: 7000", "data-dir: ~/state/claviger/", "data-dir: ~/link/claviger", "[broken"})
-    void aConfigurationWithoutAnotherDirectoryCausesNoWarning(String content) throws Exception {
+    void aConfigurationWithoutAnotherDirectoryIsNoObstacle(String content) throws Exception {
         serverFile(content);
         Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("state")));
 

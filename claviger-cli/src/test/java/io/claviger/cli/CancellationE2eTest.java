@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code claviger run} as a step of a pipeline: its cancellation, and the explanation of its wait. */
 @Tag("full") // starts programs in each test
+@Tag("release")
 class CancellationE2eTest {
     /** Logs its signals under its name, and needs a moment for its clean-up. It is ready when it is no longer new. */
     private static final String TOOL = """
@@ -304,6 +305,41 @@ class CancellationE2eTest {
             await("the explanation").until(() -> step.err().contains("A caller of this command holds 'n'"));
             step.handle().destroy();
             assertThat(step.status()).isEqualTo(143);
+        }
+    }
+
+    /** Stops the step when its tool is ready: by a signal to its first process, or through the watchdog. */
+    private void stop(Program step, String how) throws Exception {
+        await("the tool").until(() -> log().contains("job ready"));
+        if (how.equals("watchdog")) {
+            step.handle()
+                    .children()
+                    .filter(child -> child.info().command().orElse("").endsWith("/java"))
+                    .forEach(ProcessHandle::destroyForcibly);
+        } else {
+            step.handle().destroy();
+        }
+        step.status();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"supervisor, signal", "no Perl, signal", "supervisor, watchdog"})
+    void theProgramsOfATrapGetNoTerm(String system, String how) throws Exception {
+        Files.writeString(
+                directory.resolve("script"), "trap 'sleep 1 && echo cleaned >>log; exit' TERM; perl tool job");
+        try (Program step = step(on(system), wrapper(server, "run", "n", "--grace=1m"), "sh script; true")) {
+            stop(step, how);
+            assertThat(log()).containsExactly("job ready", "job TERM", "job clean", "cleaned");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"supervisor, signal", "no Perl, signal", "supervisor, watchdog"})
+    void theJobOfANestedRunGetsOneTerm(String system, String how) throws Exception {
+        String nested = "'" + String.join("' '", wrapper(server, "run", "inner")) + "' perl tool job; true";
+        try (Program step = step(on(system), wrapper(server, "run", "n", "--grace=1m"), nested)) {
+            stop(step, how);
+            assertThat(log()).containsExactly("job ready", "job TERM", "job clean");
         }
     }
 }

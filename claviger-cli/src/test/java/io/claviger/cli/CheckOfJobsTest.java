@@ -11,8 +11,8 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.fixtures.server.Identities;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.JobAndPoolNames;
-import io.claviger.internal.UrlEncodedFields;
+import io.claviger.internal.text.JobAndPoolNames;
+import io.claviger.internal.text.UrlEncodedFields;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.once.CalendarPeriod;
@@ -22,6 +22,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -63,23 +65,39 @@ class CheckOfJobsTest {
     }
 
     @Test
-    void O11_withKeysTheCheckAlsoReportsAFailedMigration_andItsRecovery() throws Exception {
-        assertThat(claviger(1, "once", "check", "--with-keys")).contains("no periodic job");
+    void O11_theCheckReportsAFailedMigration_andItsRecovery() throws Exception {
+        assertThat(claviger(1, "once", "check")).contains("no job was found");
         claviger(0, "run", "--once", "7", "invoice/7", "--", "true");
-        assertThat(claviger(0, "once", "check", "--with-keys")).doesNotContain("invoice");
+        assertThat(claviger(0, "once", "check")).doesNotContain("invoice");
         claviger(0, "run", "--once-per", RARE, "backup", "--", "true");
         claviger(1, "run", "--once", "v42", "migrate", "--", "false");
 
-        assertThat(claviger(0, "once", "check")).doesNotContain("migrate");
-        assertThat(claviger(1, "once", "check", "--with-keys"))
+        assertThat(claviger(1, "once", "check"))
                 .containsSubsequence("migrate", "failed", "backup")
                 .doesNotContain("invoice");
-        assertThat(message()).isEmpty();
-        assertThat(message("--with-keys")).contains("migrate", "failed");
+        assertThat(claviger(1, "once", "check", "--prometheus")).contains("claviger_job_failed{name=\"migrate\"} 1");
+        assertThat(List.of(message(), message("--with-keys")))
+                .allMatch(text -> text.matches("(?s).*migrate +failed.*"));
         assertThat(message() + message("--with-keys")).isEmpty();
         claviger(0, "run", "--once", "v42", "migrate", "--", "true");
-        assertThat(message("--with-keys")).contains("migrate", "ok").doesNotContain("invoice");
-        assertThat(message("--with-keys")).isEmpty();
+        assertThat(message()).contains("migrate", "ok").doesNotContain("invoice");
+        assertThat(message()).isEmpty();
+    }
+
+    @Test
+    void O9_twoSchedulesThatAlternateFailTheCheck_andAreReportedOnce() throws Exception {
+        Instant now = Instant.now();
+        for (int minutes = 100; minutes > 0; minutes -= 30) {
+            Instant time = now.minus(Duration.ofMinutes(minutes));
+            others.onceAt("sync", time, time.plus(Duration.ofHours(1))).run(attempt -> {});
+        }
+        assertThat(claviger(1, "once", "check")).containsPattern("sync +ok .*two schedules in turn");
+        assertThat(claviger(1, "once", "check", "--prometheus")).contains("claviger_job_warning{name=\"sync\"} 1");
+        assertThat(message()).contains("two schedules in turn");
+        assertThat(message()).isEmpty();
+        claviger(0, "run", "--once-per", "hour", "sync", "--", "true");
+        assertThat(message()).contains("no longer alternate");
+        claviger(0, "once", "check");
     }
 
     @Test
@@ -187,7 +205,7 @@ class CheckOfJobsTest {
     void O19_aCommandThatCannotStartUnderAKeyFailsItsJob_untilTheNextRun() throws Exception {
         claviger(127, "run", "--once", "v41", "migrate", "--", "/none/migrate");
         assertThat(claviger(1, "once", "check", "migrate")).contains("failed", "could not start", "(127)");
-        assertThat(claviger(1, "once", "check")).contains("no periodic job");
+        assertThat(claviger(1, "once", "check")).contains("migrate", "could not start");
         claviger(0, "run", "--once", "v41", "migrate", "--", "true");
         claviger(0, "once", "check", "migrate");
 

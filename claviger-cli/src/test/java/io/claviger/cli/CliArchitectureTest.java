@@ -17,7 +17,14 @@ class CliArchitectureTest {
     private static final String[] SHARED = {"..cli.command", "..cli.options", "..cli.output", "..cli.process"};
 
     private static final String[] EVERYDAY = {
-        "..cli.run", "..cli.handle", "..cli.once", "..cli.kv", "..cli.admin", "..cli.watch", "..cli.top"
+        "..cli.run",
+        "..cli.crontab",
+        "..cli.handle",
+        "..cli.once",
+        "..cli.kv",
+        "..cli.admin",
+        "..cli.watch",
+        "..cli.top"
     };
 
     private static final JavaClasses CLI = new ClassFileImporter()

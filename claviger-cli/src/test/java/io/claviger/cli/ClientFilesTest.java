@@ -3,6 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.UnavailableException;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ConnectionSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the files {@code client.yaml} of the user and of the host. */
 class ClientFilesTest {
@@ -102,5 +104,62 @@ class ClientFilesTest {
                 .singleElement()
                 .asString()
                 .contains(userFile + ", line 1", message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            url: lock1,lock2                  | LOCK2:7000                             | true
+            url: localhost                    | claviger://127.0.0.1:7654              | true
+            url: lock1                        | other                                  | false
+            url: lock1                        | lock1,other                            | false
+            url: lock1;tls-ca: ca.pem         | other                                  | true
+            url: lock1;tls: true              | other                                  | false
+            label: without a URL              | other                                  | true
+            url: postgresql://app@db1/shop    | jdbc:postgresql://db1:6432/other       | true
+            url: postgresql://app@db1/shop    | postgresql://app@db2/shop              | false
+            url: postgresql://app@db1/shop    | postgresql://app@db1/shop?host=db2     | false
+            """)
+    void thePasswordGoesOnlyToTheServersOfItsFile(String content, String url, boolean isSent) throws Exception {
+        Files.writeString(hostFile, content.replace(';', '\n') + "\npassword-file: password\n");
+        url(Map.of(), "--url", url);
+        Files.writeString(userFile, "url: " + url + "\n");
+        url(Map.of());
+        assertThat(opened).allMatch(each -> each.options().secretFiles().isEmpty() != isSent);
+    }
+
+    @Test
+    void theCaOfTheFileCountsOnlyWhileItIsUsed() throws Exception {
+        Files.writeString(userFile, "url: lock1\ntls-ca: ca.pem\npassword-file: password\n");
+        url(Map.of(), "--url", "other", "--tls=false");
+        assertThat(opened.get(0).options().secretFiles()).isEmpty();
+        url(Map.of(), "--url", "other", "--tls-ca", "another.pem");
+        assertThat(opened.get(1).options().secretFiles()).isEmpty();
+        url(
+                Map.of(),
+                "--url",
+                "other",
+                "--tls-ca",
+                userFile.resolveSibling("ca.pem").toString());
+        assertThat(opened.get(2).options().secretFiles()).isNotEmpty();
+    }
+
+    @Test
+    void twoFilesInOneDirectoryAreRefused() throws Exception {
+        Files.writeString(userFile, "url: lock1\n");
+        Files.writeString(userFile.resolveSibling("client.yml"), "url: lock2\n");
+        InProcessCli run = run(Map.of());
+        assertThat(run.status()).isEqualTo(2);
+        assertThat(run.err()).contains(userFile + " and client.yml. Keep only one");
+        assertThat(opened).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ls", "kv get a", "once check", "watch a", "run a -- true"})
+    void aPasswordInPlainTextIsRefused(String line) throws Exception {
+        Files.writeString(userFile, "url: lock1.invalid\npassword: secret\n");
+        InProcessCli run =
+                InProcessCli.start(new BackendClientFactory(), Map.of("HOME", home.toString()), line.split(" ", -1));
+        assertThat(run.status()).isEqualTo(2);
+        assertThat(run.err()).contains("the password would go to lock1.invalid in plain text");
     }
 }

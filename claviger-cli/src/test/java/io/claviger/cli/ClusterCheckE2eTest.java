@@ -11,7 +11,7 @@ import io.claviger.client.StateComparison;
 import io.claviger.client.StateComparison.Verdict;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.server.TestCluster;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.server.cluster.raft.JournalDamage;
@@ -149,7 +149,7 @@ class ClusterCheckE2eTest {
                 .collect(Collectors.joining(" "));
         String version = Pattern.quote(Version.number()) + "( \\(\\w+\\))?";
 
-        // The pattern is that of check-nodes in the Helm chart of 0.1.0.
+        // The pattern is that of check-nodes in the Helm chart.
         String healthy = " | sed -nE '1d; s/^(\\S+) +\\S+ +(leads|follows)$/\\1/p'";
         Program.Result piped = CliPrograms.start(Map.of(), List.of("sh", "-c", status + healthy))
                 .await();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.server.TestCluster;
@@ -229,7 +230,7 @@ class ClusterRecoveryE2eTest {
             expectAndUse("1", "2", "b");
             try (RemoteAdmin admin = ClusterCommands.administer(cluster, "b")) {
                 assertThat(admin.letIn("b", cluster.address("b")))
-                        .extracting(RemoteAdmin.Node::address)
+                        .extracting(NodeDetails::address)
                         .containsExactly(cluster.address("a"), cluster.address("b"), cluster.address("c"));
             }
             held.renew();

@@ -93,7 +93,7 @@ final class CommandsPage {
         String categories = categoriesOf(help);
         help = CATEGORY.matcher(help).replaceAll("");
         String variables = VARIABLES.matcher(help).find()
-                ? "\nThe command finds [variables](job-process.md#what-the-job-inherits) in its environment.\n"
+                ? "\nThe command finds [variables](jobs.md#what-the-job-inherits) in its environment.\n"
                 : "";
         help = VARIABLES.matcher(help).replaceAll("");
         String statuses = "";

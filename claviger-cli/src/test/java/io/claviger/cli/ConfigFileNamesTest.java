@@ -69,12 +69,12 @@ class ConfigFileNamesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "\uFEFF\r\n", "# the defaults\n"})
-    void anEmptyFileCausesAWarning_butOneWithACommentDoesNot(String content) throws Exception {
+    void anEmptyFileIsRefused_butOneWithACommentIsNot(String content) throws Exception {
         Path file = Files.writeString(folder.resolve("server.yaml"), content);
         InProcessCli serve = InProcessCli.start(
                 connection -> LockClient.connect("local:"), "serve", "--config", file.toString(), "--print-config");
-        assertThat(serve.status()).isZero();
-        assertThat(serve.err().contains("is empty, so the defaults apply")).isEqualTo(!content.startsWith("#"));
+        assertThat(serve.status()).isEqualTo(content.startsWith("#") ? 0 : 2);
+        assertThat(serve.err().contains("is empty")).isEqualTo(!content.startsWith("#"));
     }
 
     @Test

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.Gson;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.Seed;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import io.claviger.server.ClavigerServer;
 import java.io.File;
 import java.io.InputStream;

@@ -99,7 +99,7 @@ class DatabaseE2eTest {
     private static String run(int status, String url, String line) throws Exception {
         InProcessCli run = start(url, line);
         int actual = run.status();
-        String printed = run.out() + new String(run.bytes(), UTF_8) + run.err();
+        String printed = run.out() + run.err();
         assertThat(actual).as(printed).isEqualTo(status);
         assertThat(printed).doesNotContain(PASSWORD);
         return printed;

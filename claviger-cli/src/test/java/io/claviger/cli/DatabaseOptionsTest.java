@@ -139,7 +139,7 @@ class DatabaseOptionsTest {
         "postgres://db/shop, lock1, false",
         "postgres://db/shop, jdbc:postgresql://db/shop, true",
         "postgres://db/shop, '', true",
-        "lock1, lock2, true",
+        "lock1, lock1:7000, true",
         "lock1, mysql://db/shop, false",
         "mysql://db/shop, lock1, false",
         "postgres://db/shop, mysql://db/shop, false",

@@ -205,12 +205,13 @@ class DoctorTest {
     void faultsOfAnAccessFileAreFound() throws Exception {
         Path file = accessFile("ci: {allow: {a: lock}}\nidle: {users: [idle]}\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-rw-"));
+        assertThat(linesAboutAccess("doctor")).singleElement().asString().contains("FAULT", "chmod o-w");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         assertThat(linesAboutAccess("doctor"))
                 .allMatch(line -> line.startsWith("FAULT"))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("identity ci", "has no password, certificate or user"),
-                        line -> assertThat(line).contains("identity idle", "has no role"),
-                        line -> assertThat(line).contains("All users of this host can change", "chmod o-w"));
+                        line -> assertThat(line).contains("identity idle", "has no role"));
         Files.writeString(file, "ci:\n  allow: {a: lokc}\n");
         assertThat(linesAboutAccess("doctor"))
                 .singleElement()

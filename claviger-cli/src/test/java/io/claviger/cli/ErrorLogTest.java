@@ -78,6 +78,7 @@ class ErrorLogTest {
                 "echo longer than yesterday >log => longer than yesterday",
                 "mv log log.1; echo rotated in the night >log => rotated in the night",
                 "dd if=/dev/null of=log bs=1048576 seek=5000 2>/dev/null; echo huge file >>log => huge file",
+                "echo Authorization: Bearer x.y >>log => Authorization: Bearer ***",
                 "echo $CLAVIGER_KEY db://app:secret@host >>log => *** db://app:***@host"
             })
     void O36_onlyTheLinesOfTheAttemptCount(String script, String expected) throws Exception {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the attempts that {@code --keep-output} keeps, and their checks. {@link KeepOutputE2eTest} has the output. */
+/** Tests the attempts that {@code claviger run} keeps, and their checks. {@link KeepOutputE2eTest} has the output. */
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
 class FailedAttemptsTest {
     private final String url = "local:" + UUID.randomUUID();
@@ -75,11 +75,20 @@ class FailedAttemptsTest {
     }
 
     @Test
-    void O38_onlyAFailureWithTheOptionLeavesARecord() throws Exception {
-        claviger(1, "run --once v1 job -- false");
+    void O38_aFailureIsKeptWithoutAnOption_butNotItsText(@TempDir Path folder) throws Exception {
+        String log = folder.resolve("log").toString();
+        host.claviger(3, "run", "--once=v1", "--error-log", log, "job", "--", "sh", "-c", "echo why >$0; exit 3", log);
+        claviger(0, "run --once v1 job -- true");
+        assertThat(claviger(0, "once log job"))
+                .endsWith("attempt 1 of v1: status 3\n    (no output is kept without --keep-output)\n");
+        assertThat(record("job").orElseThrow().value().asText()).doesNotContain("why", "open");
+    }
+
+    @Test
+    void O38_aSuccessLeavesNoRecord() throws Exception {
         claviger(0, "run --once v1 --keep-output job -- true");
         assertThat(record("job")).isEmpty();
-        assertThat(claviger(1, "once log job")).contains("no failed attempt of 'job'", "--keep-output");
+        assertThat(claviger(1, "once log job")).contains("no failed attempt of 'job'");
         assertThat(claviger(1, "once log --json job")).startsWith("{\"attempts\":[]}");
         assertThat(claviger(2, "run --keep-output job -- true")).contains("needs --once or --once-per");
     }
@@ -114,7 +123,7 @@ class FailedAttemptsTest {
     void O39_aRecordThatCannotBeWrittenCausesOnlyAWarning() throws Exception {
         others.keyValues().put(JobAndPoolNames.onceFailedAttempts("job"), Value.text("format=2"));
         assertThat(claviger(1, "run --once v1 --keep-output job -- false"))
-                .contains("WARNING: --keep-output could not", "newer version")
+                .contains("WARNING: could not update", "newer version")
                 .hasLineCount(1);
         assertThat(claviger(0, "once ls")).contains("failed (1)");
         assertThat(claviger(0, "run --once v1 --keep-output job -- true")).isEmpty();
@@ -126,7 +135,7 @@ class FailedAttemptsTest {
     void O39_aNameWithoutRoomForTheRecordCausesOnlyAWarning() throws Exception {
         String name = "n".repeat(Once.MAX_NAME_AND_KEY_LENGTH - 1);
         assertThat(claviger(1, "run --once k --keep-output " + name + " -- false"))
-                .contains("WARNING: --keep-output");
+                .contains("WARNING: could not update");
         assertThat(claviger(0, "run --once k --keep-output " + name + " -- true"))
                 .isEmpty();
         assertThat(claviger(0, "once forget " + name + " k")).doesNotContain("WARNING");
@@ -168,18 +177,30 @@ class FailedAttemptsTest {
     }
 
     @Test
-    void O40_aFailingHostIsAWarning_andTroubleOnlyOnRequest() throws Exception {
+    void O40_aFailingHostIsAWarningThatFailsTheCheck() throws Exception {
         host.job(0, "a", "true");
         host.job(0, "job", "true");
         assertThat(claviger(0, "once check --with-hosts --json")).doesNotContain("troubled_hosts");
         failTwice("job", "web1");
-        assertThat(claviger(0, "once check"))
+        assertThat(claviger(1, "once check"))
                 .containsPattern("job +ok .*warning: the last 2 attempts on web1 failed: full");
         assertThat(claviger(1, "once check --with-hosts")).containsPattern("(?s)\njob .*\na ");
         assertThat(claviger(1, "once check --with-hosts --json job")).contains("\"troubled_hosts\":[\"web1\"]");
-        assertThat(host.check(1)).isEmpty();
+        assertThat(host.check(2)).containsOnlyOnce("on web1 failed");
         claviger(0, "once mute job --for 1h");
         claviger(0, "once check --with-hosts");
+    }
+
+    @Test
+    void O40_theWarningAboutARetiredHostLapses() throws Exception {
+        failTwice("job", "web1");
+        for (String key : List.of("v1", "v2")) {
+            claviger(0, "run --once " + key + " job -- true");
+            claviger(1, "once check --with-hosts job");
+        }
+        claviger(0, "run --once v3 job -- true");
+        claviger(0, "once check --with-hosts job");
+        assertThat(store.read("job")).hasSize(2);
     }
 
     /** Lets another host fail to start the job, as one whose script is missing does. */
@@ -196,11 +217,10 @@ class FailedAttemptsTest {
     }
 
     @Test
-    void O40_aHostThatCannotStartTheCommandIsTroubleOnRequest() throws Exception {
+    void O40_aHostThatCannotStartTheCommandFailsTheCheck() throws Exception {
         failToStart("job", "RARE");
         host.job(0, "job", "true");
-        assertThat(claviger(0, "once check --json")).doesNotContain("troubled_hosts", "warning");
-        assertThat(claviger(1, "once check --with-hosts")).containsOnlyOnce("could not start on web1");
+        assertThat(claviger(1, "once check")).containsOnlyOnce("could not start on web1");
         assertThat(claviger(1, "once check --with-hosts --json")).contains("\"troubled_hosts\":[\"web1\"]");
         assertThat(host.check(2, "--with-hosts")).containsOnlyOnce("could not start on web1");
     }
@@ -210,8 +230,7 @@ class FailedAttemptsTest {
         failToStart("job", "day");
         editStart("job", "key=[^&]*", "key=yesterday");
         claviger(0, "run --once-per day job -- true");
-        assertThat(claviger(0, "once check")).doesNotContain("web1");
-        assertThat(claviger(1, "once check --with-hosts")).contains("warning: the command could not start on web1");
+        assertThat(claviger(1, "once check")).contains("warning: the command could not start on web1");
         Instant later = Instant.now().plus(Duration.ofDays(3));
         assertThat(JobRuns.of(others).check("job", later).flatMap(HostWarning::ofFailedStart))
                 .isEmpty();

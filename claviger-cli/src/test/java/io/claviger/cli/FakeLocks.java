@@ -6,9 +6,9 @@ import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.LockBackend;
+import io.claviger.spi.SystemTimeSource;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -211,6 +211,11 @@ public final class FakeLocks implements LockBackend {
         synchronized void lose(LossReason why) {
             reason = why;
             told.complete(why);
+        }
+
+        @Override
+        public Optional<String> renewalFailure() {
+            return Optional.empty();
         }
 
         @Override

@@ -5,7 +5,7 @@ import io.claviger.LossReason;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

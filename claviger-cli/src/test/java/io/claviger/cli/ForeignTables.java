@@ -5,24 +5,40 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.UUID;
 
 /**
- * Creates DynamoDB tables with the key {@code pk}, as other programs do. Sends the HTTP request itself, without
- * Claviger's code.
+ * Uses DynamoDB tables as other programs do. Sends the HTTP requests itself, without Claviger's code.
  */
 final class ForeignTables {
     private static final int OK = 200;
 
     private ForeignTables() {}
 
+    /** Creates a table with the key {@code pk}. */
     static void create(String name) throws Exception {
         String body =
                 "{\"TableName\":\"" + name + "\",\"BillingMode\":\"PAY_PER_REQUEST\",\"KeySchema\":[{\"AttributeName\":"
                         + "\"pk\",\"KeyType\":\"HASH\"}],\"AttributeDefinitions\":[{\"AttributeName\":\"pk\",\"AttributeType\":"
                         + "\"S\"}]}";
+        send("CreateTable", body);
+    }
+
+    /** Takes or renews a lock as one of lynk's own clients does. */
+    static void putLynkLock(String table, String name, int leaseSeconds) throws Exception {
+        send("PutItem", """
+                {"TableName": "%s", "Item": {"lockKey": {"S": "%s"}, "leaseDuration": {"N": "%d"},
+                 "versionNumber": {"S": "%s"}, "hostIdentifier": {"S": "web1"}}}""".formatted(table, name, leaseSeconds, UUID.randomUUID()));
+    }
+
+    static void deleteLynkLock(String table, String name) throws Exception {
+        send("DeleteItem", "{\"TableName\": \"%s\", \"Key\": {\"lockKey\": {\"S\": \"%s\"}}}".formatted(table, name));
+    }
+
+    private static void send(String operation, String body) throws Exception {
         URI endpoint = DynamoEmulator.endpoint();
         HttpRequest request = HttpRequest.newBuilder(endpoint)
-                .header("X-Amz-Target", "DynamoDB_20120810.CreateTable")
+                .header("X-Amz-Target", "DynamoDB_20120810." + operation)
                 .header("Content-Type", "application/x-amz-json-1.0")
                 .header("X-Amz-Date", "20260101T000000Z")
                 .header(

@@ -31,6 +31,7 @@ final class GuideHosts {
     private static final Pattern HOST = Pattern.compile("`((?:lock|web)\\d)`");
     private static final Pattern PLACE = Pattern.compile("\\*\\*[^*]*On (.*?)\\*\\*(, stop the server)?");
     private static final String CRON = "0 3 * * * ";
+    private static final String CRON_SHELL = "SHELL=/usr/bin/";
     private static final String PROMPT = "$ ";
     private static final AtomicInteger NEXT_ADDRESS = new AtomicInteger(1);
 
@@ -50,6 +51,7 @@ final class GuideHosts {
     private final Path folder;
     private final Map<String, String> environment;
     private final List<Server> servers = new ArrayList<>();
+    private String cronShell = "sh";
 
     /** Makes the hosts in a folder. All their commands get the given variables. */
     GuideHosts(Path folder, Map<String, String> variables) throws IOException {
@@ -143,9 +145,13 @@ final class GuideHosts {
             }
             return;
         }
+        if (line.startsWith(CRON_SHELL)) {
+            cronShell = line.substring(CRON_SHELL.length());
+            return;
+        }
         boolean isCron = line.startsWith(CRON);
-        String command = isCron ? line.substring(CRON.length()).strip() : line;
-        if (command.startsWith("claviger")) {
+        String command = isCron ? asCronRuns(line) : line;
+        if (isCron || command.startsWith("claviger")) {
             awaitServers();
         }
         if (command.equals("claviger cluster status")) {
@@ -164,6 +170,12 @@ final class GuideHosts {
             // Cron would mail any output.
             assertThat(results).containsOnly(new Program.Result(0, "", ""));
         }
+    }
+
+    private String asCronRuns(String line) throws IOException {
+        Path crontab = Files.writeString(folder.resolve("crontab"), line + "\n");
+        String quoted = line.substring(CRON.length()).strip().replace("'", "'\\''");
+        return "CLAVIGER_CRONTAB='" + crontab + "' " + cronShell + " -c '" + quoted + "'";
     }
 
     /** Runs a command of the test on a host, when the servers are ready. It must succeed. Returns its output. */

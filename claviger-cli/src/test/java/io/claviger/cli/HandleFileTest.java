@@ -59,11 +59,13 @@ class HandleFileTest {
         for (byte[] copy : List.of(
                 line.getBytes(UTF_8),
                 (line + "\r\n").getBytes(UTF_8),
-                ("\uFEFF" + line + " \r\n\r\n").getBytes(UTF_8),
-                ("\uFEFF" + line + "\r\n").getBytes(UTF_16LE))) {
+                ("\uFEFF" + line + " \r\n\r\n").getBytes(UTF_8))) {
             Files.write(second.file(), copy);
             assertThat(token(second.renew("1h"))).isEqualTo(token);
         }
+        Files.write(second.file(), ("\uFEFF" + line).getBytes(UTF_16LE));
+        assertThat(second.release().err()).contains("is not UTF-8. Save it");
+        Files.writeString(second.file(), line);
         assertThat(second.release()).isEqualTo(SILENT);
         assertThat(server.lock(LOCK)).isEmpty();
     }

@@ -11,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -27,7 +28,6 @@ import picocli.CommandLine;
  */
 final class InProcessCli {
 
-    private final StringWriter out = new StringWriter();
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final StringWriter err = new StringWriter();
     private final List<Consumer<Signals.Kind>> handlers = new CopyOnWriteArrayList<>();
@@ -42,7 +42,7 @@ final class InProcessCli {
         CommandLine line = ClavigerCommand.commandLine(
                         new CliContext(complete, host, opener, handlers::add, new ByteArrayInputStream(input), bytes),
                         args)
-                .setOut(new PrintWriter(out, true))
+                .setOut(new PrintWriter(bytes, true, StandardCharsets.UTF_8))
                 .setErr(new PrintWriter(err, true));
         status = CompletableFuture.supplyAsync(() -> line.execute(args), task -> new Thread(task, "claviger").start());
     }
@@ -88,10 +88,10 @@ final class InProcessCli {
     }
 
     String out() {
-        return out.toString();
+        return bytes.toString(StandardCharsets.UTF_8);
     }
 
-    /** Returns the bytes that the command wrote directly to standard output. These are values of records. */
+    /** Returns standard output as bytes, as for the value of a record. */
     byte[] bytes() {
         return bytes.toByteArray();
     }

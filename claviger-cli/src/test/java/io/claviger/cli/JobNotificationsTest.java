@@ -115,7 +115,7 @@ class JobNotificationsTest {
 
     @Test
     void O25_aNewAttemptIsNoRecovery_andNoJobAtAllIsReported() throws Exception {
-        assertThat(hosts.check(1)).contains("no periodic job", "--with-keys");
+        assertThat(hosts.check(1)).contains("no job was found");
         Once job = others.oncePer("job", CalendarPeriod.MONTH).withCurrentKey();
         try (Lease lease = job.lock().acquire()) {
             ((Attempt) job.begin(lease).join()).failed().join();

@@ -20,8 +20,8 @@ class JobScenariosOfRunTest extends JobScenarios {
             "cd \"$0\"; touch begun; until [ -e succeed ] || [ -e fail ]; do sleep 0.05; done; [ -e succeed ]";
 
     /** A task may end before its host hears of the loss. The guard then refuses its success, and the status is 120. */
-    private static final Map<Integer, String> OUTCOMES =
-            Map.of(1, "failed", 120, "lost", 121, "exhausted", 122, "lost", 123, "busy", 125, "unavailable");
+    private static final Map<Integer, String> OUTCOMES = Map.of(
+            1, "failed", 2, "refused", 120, "lost", 121, "exhausted", 122, "lost", 123, "busy", 125, "unavailable");
 
     private record Command(InProcessCli process, Path folder) implements Host {
         @Override
@@ -61,7 +61,10 @@ class JobScenariosOfRunTest extends JobScenarios {
     @Override
     protected Host start(Start start) {
         List<String> words = new ArrayList<>(List.of("run", "--url", start.url(), "--grace", "1s"));
-        words.addAll(start.has("daily") ? List.of("--once-per", "day") : List.of("--once", "k"));
+        String key = start.options().getOrDefault("key", "k");
+        String period = start.has("nightly") ? "0 3 * * *" : "day";
+        words.addAll(
+                start.has("daily") || start.has("nightly") ? List.of("--once-per", period) : List.of("--once", key));
         start.time("timeout").ifPresent(time -> words.addAll(List.of("--wait", time.toMillis() + "ms")));
         start.time("keep").ifPresent(time -> words.addAll(List.of("--keep", time.toMillis() + "ms")));
         Optional.ofNullable(start.options().get("attempts")).ifPresent(n -> words.addAll(List.of("--attempts", n)));

@@ -55,7 +55,7 @@ class JobSignalsE2eTest {
     }
 
     private Program start(List<String> before, List<String> wrapper, String... job) throws Exception {
-        // Java 17 blocks QUIT in the processes that it starts.
+        // The caller of the tests may ignore or block signals.
         List<String> words = new ArrayList<>(List.of("env", "--default-signal"));
         words.addAll(before);
         words.addAll(wrapper);
@@ -332,18 +332,6 @@ class JobSignalsE2eTest {
             assertThat(run.err())
                     .isEqualTo("claviger run: command not found: '" + script + "' (its interpreter is missing)\n");
             assertThat(others.holdersAsync("n").join()).isEmpty();
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"/usr/bin/perl", "none"})
-    void jobThatEndsByItself_mayLeaveADaemonBehind(String perl) throws Exception {
-        String job = "sleep 300 & echo $! >" + pids();
-        try (Program run =
-                start(List.of("env", "CLAVIGER_PERL=" + perl), wrapper(server, "run", "n"), "sh", "-c", job)) {
-            assertThat(run.status()).isZero();
-            Thread.sleep(200); // for a guard that wrongly kills
-            assertThat(JobFiles.survivors(pids())).hasSize(1);
         }
     }
 }

@@ -104,25 +104,30 @@ class JobStartsOfRunTest {
         assertThat(claviger(0, "once check")).containsPattern("job +ok .*2 starts since then did nothing");
     }
 
-    @Test
-    void O21_aScheduledStartOutlastsAnOutageInSilence() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"--skip", "--wait 1h", "--no-wait"})
+    void O21_aScheduledStartOutlastsAnOutageInSilence(String option) throws Exception {
         failures.add(new UnavailableException("refused"));
-        assertThat(claviger(1, "run --once-per RARE --skip job -- false")).isEmpty();
+        assertThat(claviger(1, "run --once-per RARE " + option + " job -- false"))
+                .isEmpty();
+    }
+
+    @Test
+    void O21_aConnectTimeoutInAVariableDoesNotEndTheRetries() throws Exception {
+        failures.add(new UnavailableException("refused"));
+        Map<String, String> variables = Map.of("CLAVIGER_CONNECT_TIMEOUT", "1s");
+        assertThat(InProcessCli.start(opener, variables, "run", "--once-per", RARE, "job", "--", "true")
+                        .status())
+                .isZero();
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "--once-per RARE --wait 1h",
-                "--once-per RARE --no-wait",
-                "--once-per RARE --connect-timeout 1s",
-                "--once v1"
-            })
+    @ValueSource(strings = {"--once-per RARE --connect-timeout 1s", "--once v1"})
     void O21_otherStartsKeepTheirLimits_unlessTheyAskToOutlastOutages(String options) throws Exception {
         failures.add(new UnavailableException("refused"));
         String error = claviger(125, "run " + options + " job -- true");
         assertThat(error).contains("refused");
-        assertThat(error.contains("add --outlast-outages")).isEqualTo(options.contains("--once-per"));
+        assertThat(error.contains("remove --connect-timeout")).isEqualTo(options.contains("--once-per"));
 
         failures.add(new UnavailableException("refused"));
         assertThat(claviger(1, "run --outlast-outages " + options + " job -- false"))
@@ -148,7 +153,8 @@ class JobStartsOfRunTest {
         host.job(1, "job", "false");
         assertThat(claviger(2, "once mute job")).contains("--for is missing");
         assertThat(claviger(0, "once mute job --for 2d")).contains("muted until");
-        assertThat(claviger(0, "once check")).containsPattern("job +muted .*until .*1 of 3 attempts failed");
+        assertThat(claviger(0, "once check"))
+                .containsPattern("job +muted .*until .*attempt 1 failed .*no retry is planned");
         assertThat(claviger(0, "once check --json")).contains("\"state\":\"failed\"", "\"muted\":true");
         claviger(0, "once mute job --for 0");
         claviger(1, "once check");
@@ -176,7 +182,7 @@ class JobStartsOfRunTest {
         String other = "0 12 29 2 *";
         host.job(0, "job", "true");
         assertThat(host.claviger(0, "run", "--once-per", other, "job", "--", "true"))
-                .contains("upgrade all hosts", "--once-per '" + RARE + "; " + other + "'");
+                .contains("give each line all schedules", "--once-per '" + RARE + "; " + other + "'");
         host.claviger(0, "run", "--once-per", other + ";" + RARE, "--tolerance", "1h", "both", "--", "true");
         assertThat(host.claviger(0, "run", "--once-per", RARE + " ; " + other, "--tolerance=1h", "both", "--", "false"))
                 .doesNotContain("WARNING");

@@ -3,7 +3,6 @@ package io.claviger.cli;
 import static io.claviger.cli.JobLauncher.wrapper;
 import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.process.JobFiles;
 import io.claviger.fixtures.Program;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares what a job observes under {@code flock} with what it observes under our tools. */
@@ -99,14 +97,6 @@ class JobStateE2eTest {
         return CALLERS.keySet().stream().sorted();
     }
 
-    static Stream<Arguments> otherToolsAndJavas() {
-        return callers()
-                .flatMap(caller -> Stream.of(
-                        Arguments.of(caller, "tcpnetlock_do", "this"),
-                        Arguments.of(caller, "tcpnetlock_do", "25"),
-                        Arguments.of(caller, "run", "25")));
-    }
-
     @ParameterizedTest
     @MethodSource("callers")
     void jobCannotTellRunFromFlock(String caller) throws Exception {
@@ -114,11 +104,9 @@ class JobStateE2eTest {
     }
 
     @ParameterizedTest
-    @MethodSource("otherToolsAndJavas")
-    void jobCannotTellOtherToolsAndJavasFromFlock(String caller, String tool, String java) throws Exception {
-        String home = java.equals("25") ? System.getenv("JAVA25_HOME") : System.getProperty("java.home");
-        assumeTrue(home != null, "needs JAVA25_HOME");
-        compare(caller, wrapper(server, tool, "n"), home);
+    @MethodSource("callers")
+    void jobCannotTellTcpNetLockDoFromFlock(String caller) throws Exception {
+        compare(caller, wrapper(server, "tcpnetlock_do", "n"), System.getProperty("java.home"));
     }
 
     private void compare(String caller, List<String> wrapper, String javaHome) throws Exception {

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs lines of {@code docs/jobs.md}. Those that notify use curl, jq, and a script in the place of mail. */
+/**
+ * Runs lines of {@code docs/jobs.md} and {@code docs/alerts.md}. Those that notify use curl, jq, and a script in the
+ * place of mail.
+ */
 @Tag("full")
 class JobsPageE2eTest {
     @Test
@@ -70,15 +73,15 @@ class JobsPageE2eTest {
         String start = "cd '" + home + "'; export TZ=NOON"
                 + (LocalTime.now(ZoneOffset.UTC).getHour() - 12) + "; ";
         try (TestServer server = TestServer.start()) {
-            String backup = start + firstCommand("## Wrap a whole line");
+            String backup = start + firstCommand("jobs.md", "## Wrap a whole line");
             assertThat(type(server, backup) + type(server, backup)).isEqualTo("1\n");
-            assertThat(type(server, start + firstCommand("## See why it failed") + "; ! claviger once check"))
-                    .contains("No space left on device");
+            String failingExport = start + firstCommand("alerts.md", "## See why it failed");
+            assertThat(type(server, failingExport + "; ! claviger once check")).contains("No space left on device");
         }
     }
 
-    private static String firstCommand(String heading) throws Exception {
-        return GuideHosts.part("jobs.md", heading, "\n## ")
+    private static String firstCommand(String page, String heading) throws Exception {
+        return GuideHosts.part(page, heading, "\n## ")
                 .lines()
                 .filter(line -> line.startsWith("claviger "))
                 .findFirst()
@@ -125,7 +128,7 @@ class JobsPageE2eTest {
             new NotifiedHosts(new BackendClientFactory(), environment, home)
                     .job(127, "~! <!channel> @all [a](b)", "./none");
             String local = "http://127.0.0.1:" + web.getAddress().getPort();
-            for (String line : Files.readAllLines(Path.of("../docs/jobs.md"))) {
+            for (String line : Files.readAllLines(Path.of("../docs/alerts.md"))) {
                 if (line.startsWith("*/5 * * * *  claviger once check")) {
                     String command = line.substring(line.indexOf("claviger")).replaceAll("https://[^/ ]+", local);
                     try (Program cron = CliPrograms.start(environment, List.of("/bin/sh", "-c", command))) {

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the streams of a job with {@code --keep-output}, with the launcher of the distribution and a server. */
 @Tag("full")
@@ -86,7 +88,8 @@ class KeepOutputE2eTest {
         assertThat(Files.readString(folder.resolve("log")))
                 .isEqualTo(Program.of("sh", "-c", script).mergeErr().run().out());
         assertThat(attempts().get(0).reason()).endsWith("e9000 | fatal: x | bye");
-        assertThat(attempts().get(0).output().text()).matches("(?s)[oe]8\\d{3}\n.*o9000\ne9000\nfatal: x\nbye");
+        assertThat(attempts().get(0).output().text())
+                .matches("(?s)\\(earlier output was cut\\)\n[oe]8\\d{3}\n.*o9000\ne9000\nfatal: x\nbye");
     }
 
     @Test
@@ -95,7 +98,8 @@ class KeepOutputE2eTest {
                 .isEqualTo(1);
         assertThat(attempts().get(0).reason()).isEqualTo("seq: write error: No space left on device");
 
-        assertThat(start("exec \"$@\" >/dev/full 2>&1", "echo report").status()).isZero();
+        assertThat(start("exec \"$@\" >/dev/full 2>&1", "echo report >&2").status())
+                .isZero();
         assertThat(attempts().get(0).ended()).isEqualTo("succeeded, but its output was lost");
         assertThat(attempts().get(0).output().text()).isEmpty();
         String check = JobLauncher.HOME.resolve("bin/claviger") + " once check --with-hosts job --url " + server.url();
@@ -134,9 +138,48 @@ class KeepOutputE2eTest {
 
     @Test
     void O38_aFileGetsALargeWriteOfAProgramThatDoesNotWaitForPipes() throws Exception {
-        String likeNode = "exec perl -MFcntl -e 'fcntl STDOUT, F_SETFL, O_NONBLOCK; syswrite STDOUT, 7 x 1e6'";
+        String likeNode = "exec perl -MFcntl -e 'fcntl STDOUT, F_SETFL, O_NONBLOCK; syswrite STDOUT, 7 x 1e7'";
         assertThat(start("exec \"$@\" >report 2>&1", likeNode).status()).isZero();
-        assertThat(Files.size(folder.resolve("report"))).isEqualTo(1_000_000);
+        assertThat(Files.size(folder.resolve("report"))).isEqualTo(10_000_000);
+    }
+
+    @Test
+    void O38_aJobSeesThatItsOutputCannotBeWritten() {
+        assertThat(start("exec \"$@\" >report 2>&1", "ulimit -f 1; exec seq 9999")
+                        .status())
+                .isEqualTo(153);
+        assertThat(start("exec \"$@\" >/dev/full 2>&1", "seq 9").status()).isEqualTo(1);
+        String closed =
+                "{ until [ -e closed ]; do sleep 0.1; done; \"$@\" 2>&1; echo $? >&2; } | { exec <&-; touch closed; }";
+        assertThat(start(closed, "echo report").await().err()).isEqualTo("141\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/usr/bin/perl", "none"})
+    void O38_theDeletedFileOfCronIsWrittenDirectly_andKeepsItsOffset(String perl) {
+        String line =
+                "exec 3<>mail 4<mail; rm mail; CLAVIGER_PERL=" + perl + " \"$@\" >&3 2>&3; echo after >&3; cat <&4";
+        assertThat(start(line, "[ -f /dev/stdout ] && [ -f /dev/stderr ] && echo denied; exit 3")
+                        .await()
+                        .out())
+                .isEqualTo("denied\nafter\n");
+        assertThat(attempts().get(0).output().text()).isEqualTo("denied");
+    }
+
+    @Test
+    void O38_theEarlierAndLaterLinesOfASharedLogAreNotKept() {
+        String line = "echo earlier >log; exec \"$@\" >>log 2>&1";
+        assertThat(start(line, "echo own; echo later >>log; exit 3").status()).isEqualTo(3);
+        assertThat(attempts().get(0).output().text()).isEqualTo("own");
+    }
+
+    @Test
+    void O38_withoutTheOptionAJobGetsNoPipe() {
+        List<String> words = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" 2>/dev/null", "sh"));
+        words.addAll(JobLauncher.wrapper(server, "run", "job", "--once", "v1"));
+        words.addAll(List.of("sh", "-c", "[ -c /dev/stderr ] && exit 3"));
+        assertThat(CliPrograms.start(Map.of(), words).await().status()).isEqualTo(3);
+        assertThat(attempts().get(0).output().gap()).contains(FailedAttempt.Gap.NOT_REQUESTED);
     }
 
     @Test
@@ -148,8 +191,10 @@ class KeepOutputE2eTest {
 
     @Test
     void O38_aDaemonCanGoOnWriting() throws Exception {
-        String script = "(until [ -e go ]; do sleep 0.1; done; echo late) & echo early; exit 3";
-        assertThat(start("exec \"$@\" >log 2>&1", script).status()).isEqualTo(3);
+        String script = "setsid sh -c 'until [ -e go ]; do sleep 0.1; done; echo late' & echo early; exit 3";
+        assertThat(start("mkfifo pipe; cat pipe >log 2>&1 & exec \"$@\" >pipe 2>&1", script)
+                        .status())
+                .isEqualTo(3);
         assertThat(attempts().get(0).output().text()).isEqualTo("early");
         Files.createFile(folder.resolve("go"));
         await("the daemon writes")

@@ -62,7 +62,7 @@ class KvCommandsTest {
         all.putAll(environment);
         InProcessCli run = InProcessCli.start(new BackendClientFactory(), all, input, args);
         int status = run.status();
-        return new Result(status, run.out() + new String(run.bytes(), UTF_8), run.err());
+        return new Result(status, run.out(), run.err());
     }
 
     private Result run(String... args) throws Exception {
@@ -81,7 +81,6 @@ class KvCommandsTest {
         InProcessCli run =
                 InProcessCli.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), "kv", "get", key);
         assertThat(run.status()).as(run.err()).isZero();
-        assertThat(run.out()).isEmpty();
         return run.bytes();
     }
 

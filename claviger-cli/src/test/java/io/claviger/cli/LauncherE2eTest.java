@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -128,11 +127,11 @@ class LauncherE2eTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ls, lock1, client.jsa",
+        "ls, lock1, client.aot",
         "serve, lock1, claviger.jsa",
         "table, lock1, client.jsa",
-        "--url serve ls, lock1, client.jsa",
-        "show serve, lock1, client.jsa",
+        "--url serve ls, lock1, client.aot",
+        "show serve, lock1, client.aot",
         "ls --url=dynamodb:locks, lock1, client.jsa",
         "ls, dynamodb:locks, client.jsa"
     })
@@ -152,15 +151,20 @@ class LauncherE2eTest {
     private static void assertArchiveIsUsed(Path home) throws Exception {
         Program.Result result = run(home, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "claviger", "--version")
                 .await();
-        assertThat(result.out())
-                .contains("picocli.CommandLine source: shared objects file")
-                .contains("io.claviger.cli.ClavigerCommand source: shared objects file");
+        assertThat(result.out()).contains("io.claviger.cli.ClavigerCommand source: shared objects file");
+        // An ahead-of-time cache cannot have picocli's classes, but the archive of a server has them.
+        assertThat(run(home, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "claviger", "serve", "--help")
+                        .await()
+                        .out())
+                .contains("picocli.CommandLine source: shared objects file");
     }
 
     @Test
-    @EnabledIfEnvironmentVariable(named = "JAVA25_HOME", matches = ".+")
     void anotherJava_worksWithoutAWordAboutTheArchive() throws Exception {
-        Map<String, String> environment = Map.of("JAVA_HOME", System.getenv("JAVA25_HOME"));
+        Path java = Files.createDirectories(folder.resolve("bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\nexec '" + System.getProperty("java.home") + "/bin/java' \"$@\"\n");
+        assertThat(java.toFile().setExecutable(true)).isTrue();
+        Map<String, String> environment = Map.of("JAVA_HOME", folder.toString());
         try (Program server = run(
                         HOME,
                         environment,
@@ -435,17 +439,17 @@ class LauncherE2eTest {
                 .await();
         assertThat(missing.status()).isEqualTo(127);
         assertThat(missing.err())
-                .startsWith("tcpnetlock_do: needs Java 17 or newer")
+                .startsWith("tcpnetlock_do: needs Java 25 or newer")
                 .hasLineCount(1);
 
         Path java = Files.createDirectories(folder.resolve("bin")).resolve("java");
-        Files.writeString(java, "#!/bin/sh\necho 'openjdk version \"11.0.2\" 2019-01-15' >&2\n");
+        Files.writeString(java, "#!/bin/sh\necho 'openjdk version \"21.0.2\" 2019-01-15' >&2\n");
         assertThat(java.toFile().setExecutable(true)).isTrue();
         Program.Result old = run(HOME, Map.of("JAVA_HOME", folder.toString()), "claviger", "--version")
                 .await();
         assertThat(old.status()).isEqualTo(127);
         assertThat(old.err())
-                .contains("needs Java 17 or newer, but", "is 11.0.2")
+                .contains("needs Java 25 or newer, but", "is 21.0.2")
                 .hasLineCount(1);
     }
 }

@@ -142,6 +142,9 @@ class LimitCommandsTest {
 
     @Test
     void aLockMayBeNamedLikeTheOption() throws Exception {
-        assertFails(run("run limit 5 -- true"), 0, "WARNING: 'limit' is taken as one more lock", "Write --limit");
+        assertFails(run("run limit 10 api -- true"), 2, "Write --limit", "add --literal");
+        for (String names : List.of("limit", "limit api", "--literal limit 10 api")) {
+            assertThat(run("run " + names + " -- true")).isEqualTo(new Result(0, "", ""));
+        }
     }
 }

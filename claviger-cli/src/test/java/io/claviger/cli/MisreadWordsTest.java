@@ -174,8 +174,9 @@ class MisreadWordsTest {
     }
 
     @Test
-    void aUnitAsTheLastNameIsTakenWithAWarning() throws Exception {
-        assertThat(run(0, "run x --wait 10 m -- true").err()).contains("WARNING: 'm' is taken as one more lock");
+    void aUnitAsTheLastNameNeedsLiteral() throws Exception {
+        assertThat(run(2, "run x --wait 10 m -- true").err()).contains("--wait 10m", "--literal");
+        assertThat(run(0, "run --literal x --wait 10 m -- true").err()).isEmpty();
     }
 
     @ParameterizedTest

@@ -87,7 +87,7 @@ class MySqlCommandsE2eTest {
     private static String run(int status, String url, String line) throws Exception {
         InProcessCli run = start(PATIENT, url, line);
         int actual = run.status();
-        String printed = run.out() + new String(run.bytes(), UTF_8) + run.err();
+        String printed = run.out() + run.err();
         assertThat(actual).as(printed).isEqualTo(status);
         assertThat(printed).doesNotContain(PASSWORD);
         return printed;
@@ -184,9 +184,8 @@ class MySqlCommandsE2eTest {
         assertThat(run(1, url, "doctor")).contains("command denied", "--grant");
         server.sql(database, schema("--grant", "app"));
         assertThat(run(0, url, "doctor")).contains("MariaDB", "may read and write", "A lock was granted");
-        server.sql(
-                database, "UPDATE claviger_control SET synchronous = TRUE; ALTER TABLE claviger_control ENGINE=Aria");
-        assertThat(run(1, url, "doctor")).contains("SET synchronous = FALSE", "ENGINE=InnoDB");
+        server.sql(database, "ALTER TABLE claviger_control ENGINE=Aria");
+        assertThat(run(1, url, "doctor")).contains("ENGINE=InnoDB");
     }
 
     @Test
@@ -247,25 +246,8 @@ class MySqlCommandsE2eTest {
         assertThat(run(125, trusting.replace("localhost", "127.0.0.1"), "ls")).contains("another host");
 
         Program.Result plain = program(Map.of(), "ls", "--url", "jdbc:mariadb:" + place + "&user=app&requireSSL=true");
-        assertThat(plain.status()).isZero();
-        assertThat(plain.err()).containsOnlyOnce("ignores what the URL says about TLS in: requireSSL");
-    }
-
-    @Test
-    void anUnsafeSettingIsPrintedOnlyAtATerminal() throws Exception {
-        JobLauncher.assumeLinuxWith("script");
-        String database = install();
-        server.sql(database, "UPDATE claviger_control SET synchronous = TRUE");
-        Map<String, String> variables = Map.of("CLAVIGER_URL", url(database));
-        assertThat(program(variables, "run", "x", "--", "true")).isEqualTo(new Program.Result(0, "", ""));
-        for (String command : List.of("run x -- true", "doctor")) {
-            String line = "'" + String.join("' '", CliPrograms.command("claviger")) + "' " + command;
-            Program.Result typed = CliPrograms.isolated(List.of("script", "-qec", line, "/dev/null"))
-                    .environment(PATIENT)
-                    .environment(variables)
-                    .run();
-            assertThat(typed.out()).containsOnlyOnce("The locks do not pause");
-        }
+        assertThat(plain.status()).isEqualTo(2);
+        assertThat(plain.err()).containsOnlyOnce("would ignore what the URL says about TLS in: requireSSL");
     }
 
     @Test

@@ -76,7 +76,7 @@ final class NotifiedHosts {
         assertThat(claviger(0, "once", "log", name)).containsPattern("(?s)1 of v2: status 1\n.*1 of v1: status 1\n");
         assertThat(claviger(0, "once", "log", "--json", name))
                 .containsPattern("\\{\"key\":\"v2\",\"attempt\":1,\"host\":\"[^\"]+\",\"time\":\"[^\"]+Z\","
-                        + "\"ended\":\"status 1\",\"reason\":\"\",\"output\":\"\"}");
+                        + "\"ended\":\"status 1\",\"reason\":\"\",\"output\":\"\"[,}]");
         assertThat(claviger(0, "once", "check", "--with-hosts", name)).doesNotContain("warning");
     }
 

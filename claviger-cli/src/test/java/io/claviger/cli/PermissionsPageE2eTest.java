@@ -20,11 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Types the commands of {@code docs/permissions.md} as they stand, and compares their output with the page. */
+/** Types the commands for the access file in {@code docs/security.md}, and compares their output with the page. */
 @Tag("full")
 class PermissionsPageE2eTest {
-    private static final Path PAGE = Path.of("../docs/permissions.md");
-
     /** A command, and the lines of its output. */
     private static final Pattern TYPED = Pattern.compile("(?m)^\\$ (.*)\n((?:[^$`].*\n)*)");
 
@@ -91,8 +89,8 @@ class PermissionsPageE2eTest {
     }
 
     private static List<MatchResult> find(Pattern pattern) throws IOException {
-        List<MatchResult> found =
-                pattern.matcher(Files.readString(PAGE)).results().toList();
+        String section = GuideHosts.part("security.md", "## Give each team its own names", "\n## ");
+        List<MatchResult> found = pattern.matcher(section).results().toList();
         assertThat(found).isNotEmpty();
         return found;
     }

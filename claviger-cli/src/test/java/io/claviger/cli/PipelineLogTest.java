@@ -133,6 +133,8 @@ class PipelineLogTest {
         String json = pipeline.start("why", "--json", text).result().out();
         assertThat(JsonParser.parseString(json).getAsJsonObject().get("name").getAsString())
                 .isEqualTo(text);
-        assertThat(pipeline.start("why", "--json", LOCK).result().out()).contains('"' + text + '"');
+        String withLabel = pipeline.start("why", "--json", LOCK).result().out();
+        assertThat(JsonParser.parseString(withLabel).toString()).contains('"' + text + '"');
+        assertThat(json + withLabel).doesNotContain("##");
     }
 }

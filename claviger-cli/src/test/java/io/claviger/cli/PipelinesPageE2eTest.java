@@ -11,7 +11,7 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import io.claviger.server.security.Security;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,8 +36,8 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
  * Runs the shell lines of {@code docs/pipelines.md} against a server with the CA and the password of
- * {@code docs/three-hosts.md}. The test plays a runner with a single slot that never cleans its directory, and a script plays
- * the programs under the locks.
+ * {@code docs/server.md}. The test plays a runner with a single slot that never cleans its directory, and a script
+ * plays the programs under the locks.
  */
 @Tag("full")
 class PipelinesPageE2eTest {

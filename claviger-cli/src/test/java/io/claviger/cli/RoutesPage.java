@@ -51,9 +51,9 @@ final class RoutesPage {
                 # HTTP routes
 
                 This page lists the calls for locks and records on the HTTP port, by default 3145. [The guide](../http.md) has the rules
-                for a client, and [the list of error codes](http-details.md#errors) includes those that belong to no route.
+                for a client, and [the list of error codes](../http.md#errors) includes those that belong to no route.
 
-                The same port serves [the console's API](console.md#views), [metrics and health checks](metrics.md), and
+                The same port serves [the console's API](../monitoring.md#console), [metrics and health checks](../monitoring.md), and
                 [LDLM's REST API](../migration/ldlm.md#clients-in-any-language). The server's `/openapi.json` describes all of them.
                 """);
         addApi("Locks and records", requests.getAsJsonObject("paths"));

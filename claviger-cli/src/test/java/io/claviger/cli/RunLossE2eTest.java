@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.LockClient;
 import io.claviger.LossReason;
@@ -259,6 +260,19 @@ class RunLossE2eTest {
         assertThat(locks.allReleased()).isTrue();
         assertThat(JobFiles.survivors(pids())).hasSize(1);
         ProcessHandle.of(JobFiles.survivors(pids()).get(0)).ifPresent(ProcessHandle::destroyForcibly);
+    }
+
+    @Test
+    void aLossStopsTheWorkInTheBackground() throws Exception {
+        assumeTrue(Files.exists(Path.of("/proc/self/stat")), "needs Linux");
+        FakeLocks locks = new FakeLocks();
+        InProcessCli run = run(
+                locks,
+                "(while kill -0 $$ 2>/dev/null; do sleep 0.05; done; sleep 300 & echo $! >" + pids() + "; wait) &");
+        await().until(() -> JobFiles.survivors(pids()).size() == 1);
+        locks.lose(LossReason.REVOKED);
+        assertThat(run.status()).isEqualTo(122);
+        assertThat(JobFiles.survivors(pids())).isEmpty();
     }
 
     @Test

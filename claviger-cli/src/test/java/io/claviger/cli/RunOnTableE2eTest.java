@@ -271,7 +271,7 @@ class RunOnTableE2eTest {
                 2,
                 "claviger " + command + ": --url 'dynamodb:" + table + options + "' is a DynamoDB table, but claviger "
                         + command
-                        + " needs a server. To inspect or delete a lock in a table, see reference/dynamodb-details.md in the manual (environment variable CLAVIGER_URL)");
+                        + " needs a server. To inspect or delete a lock in a table, see dynamodb.md in the manual (environment variable CLAVIGER_URL)");
     }
 
     @Test

@@ -180,18 +180,17 @@ class RunOnceTest {
         go();
         assertSilent(first, 0);
         assertThat(next.status()).isZero();
-        assertThat(next.err()).contains("'day' in UTC-14 here").hasLineCount(1);
+        assertThat(next.err()).isEmpty();
         assertThat(log()).containsExactly("first", "next");
     }
 
     @Test
-    void O5_aMisspelledZoneIsReported() throws Exception {
-        InProcessCli host = run(Map.of("TZ", "Europe/Berln"), "--once-per week job", "true");
-        assertThat(host.status()).isZero();
-        assertThat(host.err()).contains("no time zone 'Europe/Berln'");
-        InProcessCli city = run(Map.of("TZ", "Berlin"), "--once-per week job", "true");
-        assertThat(city.status()).isZero();
-        assertThat(city.err()).contains("no time zone 'Berlin'");
+    void O5_aMisspelledZoneIsRefused() throws Exception {
+        for (String zone : List.of("Europe/Berln", "Berlin")) {
+            InProcessCli host = run(Map.of("TZ", zone), "--once-per week job", "true");
+            assertThat(host.status()).isEqualTo(2);
+            assertThat(host.err()).contains("the time zone '" + zone + "', which this host does not have");
+        }
     }
 
     @Test

@@ -90,6 +90,26 @@ class RunProcessE2eTest {
 
     @Test
     void ctrlCAtTheTerminalReachesTheCommandOnce_andItsStatusStands() throws Exception {
+        assertCtrlCReachesTheCommandOnce("");
+    }
+
+    @Test
+    void ctrlCReachesTheCommandOnce_alsoIfTheGuardStartsSlowly() throws Exception {
+        Program.assumeInstalled("cc");
+        Path source = Files.writeString(file("slow.c"), """
+                #include <sys/syscall.h>
+                #include <unistd.h>
+                pid_t setsid(void) { sleep(1); return syscall(SYS_setsid); }
+                """);
+        String library = file("slow.so").toString();
+        try (Program compiler = Program.of("cc", "-shared", "-fPIC", "-o", library, source.toString())
+                .start()) {
+            assumeTrue(compiler.status() == 0, "needs the C library of Linux");
+        }
+        assertCtrlCReachesTheCommandOnce("LD_PRELOAD=" + library);
+    }
+
+    private void assertCtrlCReachesTheCommandOnce(String variables) throws Exception {
         assumeTrue(
                 OS.LINUX.isCurrentOs() && Files.isExecutable(Path.of("/usr/bin/script")),
                 "needs script(1) of util-linux");
@@ -102,7 +122,7 @@ class RunProcessE2eTest {
                         + "; exit 6\n");
         String words = String.join(" ", command("run", "n", "--", "sh", script.toString()));
         try (Program terminal = CliPrograms.startInteractive(
-                directory, List.of("/usr/bin/script", "-qec", "exec " + words, "/dev/null"))) {
+                directory, List.of("/usr/bin/script", "-qec", "exec env " + variables + " " + words, "/dev/null"))) {
             await("the command runs").until(() -> Files.exists(log));
             terminal.type("\u0003");
             assertThat(terminal.status()).isEqualTo(6);

@@ -12,9 +12,8 @@ import io.claviger.once.Once;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDate;
+import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -45,12 +44,12 @@ class ScheduledJobsTest {
     }
 
     @Test
-    void O9_aScheduleRunsOnce_andAnotherZoneWarns() throws Exception {
+    void O9_aScheduleRunsOnce_alsoInAnotherZone() throws Exception {
         assertThat(claviger(0, "run", "--once-per", RARE, "job", "--", "true")).isEmpty();
         assertThat(inZone("Etc/UTC", 0, "run", "--once-per", "\"0\t0  29 2 *\"\r", "job", "--", "false"))
                 .doesNotContain("WARNING");
-        assertThat(inZone("JST-9", 0, "run", "--once-per", RARE, "job", "--", "true"))
-                .contains("WARNING", "in JST-9 here");
+        assertThat(inZone("EST5", 0, "run", "--once-per", RARE, "job", "--", "false"))
+                .doesNotContain("WARNING");
     }
 
     @Test
@@ -88,7 +87,7 @@ class ScheduledJobsTest {
                         "-c",
                         "trap '' TERM; sleep 600"))
                 .contains("--at-most 100ms");
-        assertThat(claviger(1, "once", "check", "job")).contains("1 of 3 attempts failed", "with status 124");
+        assertThat(claviger(1, "once", "check", "job")).contains("attempt 1 failed on", "with status 124");
         claviger(0, "run", "--at-most", "1h", "--once", "v1", "job", "--", "sh", "-c", "[ $CLAVIGER_ATTEMPT = 2 ]");
         claviger(124, "run", "--at-most", "100ms", "a", "b", "--", "sh", "-c", "trap 'exit 0' TERM; sleep 600 & wait");
     }
@@ -102,7 +101,7 @@ class ScheduledJobsTest {
 
     @Test
     void O11_theCheckEndsWithZeroOnlyIfItFindsJobsAndAllAreHealthy() throws Exception {
-        assertThat(claviger(1, "once", "check")).contains("no periodic job");
+        assertThat(claviger(1, "once", "check")).contains("no job was found");
         claviger(0, "run", "--once-per", RARE, "poll", "--", "true");
         Instant past = Instant.parse("2020-03-27T18:30:00Z");
         Clock then = Clock.fixed(past, ZoneOffset.UTC);
@@ -126,36 +125,36 @@ class ScheduledJobsTest {
     }
 
     @Test
-    void aScheduleThatItsSchedulerMayReadDifferentlyWarns() throws Exception {
-        InProcessCli cronie = InProcessCli.start(
-                opener, Map.of("TZ", "UTC", "CRON_TZ", "JST-9"), "run", "--once-per", RARE, "a", "--", "true");
-        assertThat(cronie.status()).isZero();
-        assertThat(cronie.err()).contains("does not use CRON_TZ");
-        int otherDay = LocalDate.now(ZoneOffset.UTC).plusDays(3).getDayOfWeek().getValue();
-        assertThat(claviger(0, "run", "--once-per", "0 0 */2 * " + otherDay, "b", "--", "true"))
-                .contains("1-31/2");
-    }
-
-    @Test
-    void O23_anExtraRunThatUsesUpTheComingRunPrintsTheRightCommand() throws Exception {
-        for (String name : List.of("job", "secret", "made-up")) {
-            Once monday = others.oncePer(name, CalendarPeriod.DAY)
-                    .withClock(Clock.fixed(Instant.parse("2020-03-30T03:00:00Z"), ZoneOffset.UTC));
-            try (Lease lease = monday.lock().acquire()) {
-                ((Attempt) monday.begin(lease).join()).failed().join();
-            }
+    void O23_anExtraRunRepeatsAFailedPeriod_andAfterASuccessPrintsTheCommandForEach() throws Exception {
+        Clock earlier =
+                Clock.fixed(OffsetDateTime.now(ZoneOffset.UTC).minusMonths(1).toInstant(), ZoneOffset.UTC);
+        Once previous = others.oncePer("job", CalendarPeriod.MONTH).withClock(earlier);
+        String key = previous.key();
+        try (Lease lease = previous.lock().acquire()) {
+            ((Attempt) previous.begin(lease).join()).failed().join();
         }
-        assertThat(claviger(0, "run --once-per day --tolerance=1h --again job -- test --once-per".split(" ")))
-                .contains("does not repeat the failed run '2020-03-30'", "claviger once forget job 2")
-                .endsWith("claviger run --once 2020-03-30 --again job -- test --once-per\n");
-        assertThat(claviger(0, "run --once-per day --again secret -- test db://u:pw@host".split(" ")))
-                .contains("the same command with --once 2020-03-30")
+        assertThat(claviger(
+                        0,
+                        "run",
+                        "--once-per",
+                        "month",
+                        "--again",
+                        "job",
+                        "--",
+                        "sh",
+                        "-c",
+                        "test $CLAVIGER_ONCE_KEY = " + key))
+                .contains("this extra run repeats 'job' with the key '" + key + "'");
+
+        assertThat(claviger(2, "run --once-per month --tolerance=1h --again job -- test --again".split(" ")))
+                .contains("claviger run --once " + key + " --again job -- test --again. ")
+                .contains("claviger run --once-per month '--tolerance=1h' job -- test --again");
+        assertThat(claviger(2, "run --once-per month --again job -- test db://u:pw@host".split(" ")))
+                .contains("the same command with --once " + key, "the same command without --again")
                 .doesNotContain("db://");
-        assertThat(claviger(0, "run --once-per day --again job -- true".split(" ")))
-                .isEmpty();
-        assertThat(claviger(0, "run --once 2020-03-30 --again made-up -- true".split(" ")))
-                .isEmpty();
-        assertThat(claviger(0, "run --once-per day --again made-up -- true".split(" ")))
+        assertThat(claviger(1, "once", "check")).contains("could mean two runs");
+        claviger(1, "run --once-per month job -- false".split(" "));
+        assertThat(claviger(0, "run --once-per month --again job -- true".split(" ")))
                 .isEmpty();
     }
 

@@ -26,6 +26,7 @@ class SecretsInLogsTest {
 
     private final Logger root = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     private final Logger netty = (Logger) LoggerFactory.getLogger("io.netty");
+    private final Logger ours = (Logger) LoggerFactory.getLogger("io.claviger");
     private final List<String> lines = Collections.synchronizedList(new ArrayList<>());
     private final List<Appender<ILoggingEvent>> before = new ArrayList<>();
     private final AppenderBase<ILoggingEvent> collector = new AppenderBase<>() {
@@ -37,6 +38,7 @@ class SecretsInLogsTest {
         }
     };
     private final Level levelBefore = root.getLevel();
+    private final Level oursBefore = ours.getLevel();
 
     @BeforeEach
     void logEverything() {
@@ -48,6 +50,7 @@ class SecretsInLogsTest {
         collector.start();
         root.addAppender(collector);
         root.setLevel(Level.TRACE);
+        ours.setLevel(Level.TRACE);
         netty.setLevel(Level.TRACE);
     }
 
@@ -56,6 +59,7 @@ class SecretsInLogsTest {
         root.detachAppender(collector);
         before.forEach(root::addAppender);
         root.setLevel(levelBefore);
+        ours.setLevel(oursBefore);
         netty.setLevel(Level.WARN);
     }
 
@@ -98,7 +102,8 @@ class SecretsInLogsTest {
             assertThat(talk(open, auth, ".ping")).containsExactly("ok", "pong");
             assertThat(talk(open, auth, auth + ",x", "nothing")).contains("bad-action");
         }
-        assertThat(lines).anyMatch(line -> line.startsWith("DEBUG")).anyMatch(line -> line.contains("Wrong password"));
+        assertThat(LoggerFactory.getLogger(Security.class).isTraceEnabled()).isTrue();
+        assertThat(lines).anyMatch(line -> line.contains("Wrong password"));
         assertThat(lines).noneMatch(line -> line.contains(SECRET)).noneMatch(line -> line.contains(key));
     }
 }

@@ -311,18 +311,18 @@ class ServeE2eTest {
 
     @Test
     @Tag("full")
-    void unknownVariable_isWarnedOf_exceptOfKubernetes() throws Exception {
-        Program.Result warned = serve(Map.of("CLAVIGER_TEXT_PROT", "1", "CLAVIGER_HOST", "h"), "--print-config")
-                .await();
-        assertThat(warned.status()).isZero();
-        assertThat(warned.err()).isEqualTo("""
-                        claviger serve: ignoring the unknown environment variable CLAVIGER_HOST
-                        claviger serve: ignoring the unknown environment variable CLAVIGER_TEXT_PROT. Did you mean CLAVIGER_TEXT_PORT?
-                        """);
+    void aMisspelledVariableIsRefused_andOtherUnknownOnesAreIgnored() throws Exception {
+        assertRefused(
+                serve(Map.of("CLAVIGER_PASSWORDFILE", "/x"), "--print-config").await(),
+                2,
+                "CLAVIGER_PASSWORDFILE",
+                "Did you mean CLAVIGER_PASSWORD_FILE?");
         Map<String, String> others = Map.of(
                 "CLAVIGER_JAVA_OPTS", "-Xmx1g",
                 "CLAVIGER_TOKEN", "7",
-                "CLAVIGER_UNKNOWN", "",
+                "CLAVIGER_TEXT_PROT", "",
+                "CLAVIGER_HOST", "h",
+                "CLAVIGER_TEST_PORT", "tcp://10.0.0.2:7654",
                 "CLAVIGER_PORT", "tcp://10.0.0.1:7654",
                 "CLAVIGER_PORT_7654_TCP_ADDR", "10.0.0.1",
                 "CLAVIGER_SERVICE_HOST", "10.0.0.1",

@@ -85,15 +85,6 @@ class ServeSecurityE2eTest {
     }
 
     @Test
-    @Tag("full")
-    void aTrustedProxyWithoutAPasswordCausesAWarning() throws Exception {
-        try (Program server =
-                serve(Map.of("CLAVIGER_TRUSTED_PROXY", "127.0.0.1, ::1")).awaitOut("ready")) {
-            assertThat(server.signal("TERM").await().err()).contains("WARNING: with --trusted-proxy and no password");
-        }
-    }
-
-    @Test
     void password_fromTheEnvironment() throws Exception {
         try (Program server = serve(Map.of("CLAVIGER_PASSWORD", SECRET)).awaitOut("ready")) {
             int port = server.port(TEXT_FRONT);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.output.ProgramName;
 import io.claviger.fixtures.Program;
-import io.claviger.internal.CronScheduleReader;
+import io.claviger.spi.CronScheduleReader;
 import io.claviger.testkit.internal.FreePorts;
 import java.util.List;
 import java.util.Map;
@@ -59,13 +59,13 @@ class ShortClassPathE2eTest {
     }
 
     @Test
-    void anUnknownVariableIsComparedWithTheOptionsOfAllCommands() throws Exception {
+    void aMisspelledVariableIsComparedWithTheOptionsOfAllCommands() throws Exception {
         String url = "--url=postgresql://nobody@127.0.0.1:" + FreePorts.next() + "/none";
 
-        Program.Result result = claviger(Map.of("CLAVIGER_DATA_DIRS", "x"), "ls", url, "--connect-timeout=100ms");
+        Program.Result result = claviger(Map.of("CLAVIGER_LABELS", "x"), "ls", url);
 
-        assertThat(result.err()).contains("CLAVIGER_DATA_DIRS", "/none").hasLineCount(2);
-        assertThat(result.status()).isEqualTo(125);
+        assertThat(result.err()).contains("Did you mean CLAVIGER_LABEL?").hasLineCount(1);
+        assertThat(result.status()).isEqualTo(2);
     }
 
     @Test

@@ -70,11 +70,11 @@ class TableRecoveryE2eTest {
     }
 
     @Test
-    void recoveryThatIsRefusedAtFirst_isSwitchedOn_withAdviceForARestore() throws Exception {
+    void recoveryThatIsRefusedAtFirst_isSwitchedOn() throws Exception {
         refusals.add("ContinuousBackupsUnavailableException");
         InProcessCli run = create("--point-in-time-recovery");
         assertThat(run.out()).isEqualTo("table locks exists already, layout native. Added: point-in-time recovery\n");
-        assertThat(run.err()).contains("A restored table repeats fencing tokens", "new, empty table");
+        assertThat(run.err()).isEmpty();
         assertThat(run.status()).isZero();
     }
 

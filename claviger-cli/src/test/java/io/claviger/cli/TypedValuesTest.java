@@ -84,15 +84,15 @@ class TypedValuesTest {
         Path file = write("client.yml", content);
         assertThat(client().servers()).hasToString("[a:7654, b:2]");
         Files.writeString(file, content.replace("\uFEFF", ""), StandardCharsets.UTF_16);
-        assertThat(client().servers()).hasToString("[a:7654, b:2]");
+        assertRefused(run("run", "nightly", "--", "true"), "is not UTF-8. Save it");
     }
 
     @Test
     void aHiddenOrBrokenClientFileIsNamed() throws Exception {
         Path hidden = write("client.yml", "url: b");
         Path file = write("client.yaml", "url: a");
-        assertThat(run("run", "nightly", "--", "true").err()).contains("ignoring " + hidden);
-        assertThat(opened.get(0).servers()).hasToString("[a:7654]");
+        assertRefused(run("run", "nightly", "--", "true"), "Keep only one");
+        Files.delete(hidden);
         Files.delete(file);
         Files.createSymbolicLink(file, home.resolve("missing"));
         assertRefused(run("run", "nightly", "--", "true"), file + ": no such file");
@@ -107,7 +107,7 @@ class TypedValuesTest {
         write("server.yml", "text-prot: 1");
         assertThat(run("doctor", url).out()).contains("client.yml can be read", "server.yml, line 1: unknown key");
         write("client.yaml", "label: a");
-        assertThat(run("doctor", url).out()).containsPattern("FAULT .*ignoring .*client.yml");
+        assertThat(run("doctor", url).out()).containsPattern("(?s)FAULT .*both .*client.yml.*text-prot");
     }
 
     @Test
@@ -126,7 +126,7 @@ class TypedValuesTest {
         environment.putAll(Map.of("CLAVIGER_PASSWORD_FILE", "", "CLAVIGER_PASSWORD", "other\r"));
         assertThat(client().password()).contains("other");
         environment.put("\uFEFFCLAVIGER_URL", "a");
-        assertThat(run("run", "nightly", "--", "true").err()).contains("variable \\ufeffCLAVIGER_URL");
+        assertThat(run("run", "nightly", "--", "true").err()).contains("variable '\\ufeffCLAVIGER_URL'");
     }
 
     @ParameterizedTest

@@ -53,10 +53,10 @@ class WrittenSettingsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"${SECRET}", "${SECRET:-x}", "$(SECRET)", "'{{ .Values.SECRET }}'", "$SECRET", "'%SECRET%'"})
-    void aPlaceholderAsPasswordGetsAWarning_whichDoesNotShowIt(String value) throws Exception {
-        assertThat(server("password: " + value).err())
-                .contains("server.yaml, line 1", WARNING)
-                .doesNotContain("SECRET");
+    void aPlaceholderAsPasswordStopsAServer_andWarnsAClient_withoutShowingIt(String value) throws Exception {
+        InProcessCli server = server("password: " + value);
+        assertThat(server.status()).isEqualTo(2);
+        assertThat(server.err()).contains("server.yaml, line 1", WARNING).doesNotContain("SECRET");
         assertThat(client("password: " + value).err())
                 .contains("client.yaml, line 1", WARNING)
                 .doesNotContain("SECRET");
@@ -82,7 +82,7 @@ class WrittenSettingsTest {
         server("password: ${A}\nvolatile: true\ntext-port: 0\ngrpc-port: off\nhttp-port: off");
         client("password: ${B}\nconnect-timeout: 1ms\nurl: claviger+unix:" + home.resolveSibling("no.sock"));
         assertThat(run("doctor").out().replaceAll("\\s+", " "))
-                .contains("server.yaml, line 1) " + WARNING, "client.yaml, line 1) " + WARNING);
+                .contains("--password is invalid: it " + WARNING, "client.yaml, line 1) " + WARNING);
     }
 
     @Test

@@ -1,14 +1,13 @@
 package io.claviger.client;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.RequiredModule;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.KeyStoreFactory;
 import io.claviger.tls.PemFile;
+import io.claviger.tls.UnexpiredTrustManager;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
@@ -16,7 +15,6 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the JDK's TLS objects from PEM files. */
@@ -37,10 +35,9 @@ final class ClientTlsFactory {
             context.init(identity(certificate, key), trusted(ca), null);
             return context;
         } catch (BadSecurityFileException bad) {
-            throw new IllegalArgumentException(bad.getMessage() + RequiredModule.adviceForTls(), bad);
+            throw new IllegalArgumentException(bad.getMessage(), bad);
         } catch (GeneralSecurityException | IOException unusable) {
-            throw new IllegalArgumentException(
-                    "TLS cannot be used: " + unusable.getMessage() + RequiredModule.adviceForTls(), unusable);
+            throw new IllegalArgumentException("TLS cannot be used: " + unusable.getMessage(), unusable);
         }
     }
 
@@ -66,17 +63,12 @@ final class ClientTlsFactory {
     }
 
     /** Returns null if no CA is set. Then the client trusts the CAs that this Java installation trusts. */
-    private static TrustManager @Nullable [] trusted(Optional<Path> ca)
-            throws BadSecurityFileException, GeneralSecurityException, IOException {
+    private static TrustManager @Nullable [] trusted(Optional<Path> ca) throws BadSecurityFileException {
         if (ca.isEmpty()) {
             return null;
         }
-        KeyStore store = KeyStoreFactory.empty();
-        for (X509Certificate authority : PemFile.read("CA", ca.get()).certificates()) {
-            store.setCertificateEntry("ca" + store.size(), authority);
-        }
-        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(store);
-        return trust.getTrustManagers();
+        return new TrustManager[] {
+            new UnexpiredTrustManager(PemFile.read("CA", ca.get()).certificates())
+        };
     }
 }

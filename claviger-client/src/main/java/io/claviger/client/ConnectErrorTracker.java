@@ -2,8 +2,8 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
-import io.claviger.internal.ConnectDetails;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectDetails;
+import io.claviger.internal.failure.ConnectFailure;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

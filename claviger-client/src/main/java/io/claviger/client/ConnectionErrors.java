@@ -2,10 +2,9 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
-import io.claviger.internal.ConnectDetails;
-import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.RequiredModule;
-import io.claviger.internal.TlsFailure;
+import io.claviger.internal.failure.ConnectDetails;
+import io.claviger.internal.failure.ConnectFailure;
+import io.claviger.internal.failure.TlsFailure;
 import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.ProtocolTexts.PasswordRefusal;
 import io.claviger.wire.Response;
@@ -82,8 +81,7 @@ final class ConnectionErrors {
         ConnectFailure reason = failure == TlsFailure.UNTRUSTED_CERTIFICATE
                 ? ConnectFailure.UNTRUSTED_CERTIFICATE
                 : ConnectFailure.OTHER;
-        return Ending.ofUnverifiedPeer(server + ": " + problem + RequiredModule.adviceForTls(), reason)
-                .named();
+        return Ending.ofUnverifiedPeer(server + ": " + problem, reason).named();
     }
 
     private static String certificateProblem(Throwable failed) {

@@ -6,8 +6,9 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.engine.ByteReader;
-import io.claviger.internal.ConnectDetails;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectDetails;
+import io.claviger.internal.failure.ConnectFailure;
+import io.claviger.wire.Response;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.Set;
@@ -62,6 +63,14 @@ public interface Connector extends AutoCloseable {
      */
     default long failoverNanos() {
         return 0;
+    }
+
+    /**
+     * Returns the response that the client must act on. That is a refusal instead of the acceptance of a server that is
+     * too old, and otherwise the response itself.
+     */
+    default Response screen(Response response) {
+        return response;
     }
 
     /** Returns the name of a server in messages. */

@@ -10,13 +10,12 @@ import java.util.OptionalLong;
  *
  * @param address its address for the other nodes
  * @param state what it does, for display, such as {@code leads}
- * @param version such as {@code 0.2.0}; empty if the node does not respond, or if the leader is older than 0.2.0
+ * @param version such as {@code 0.8.0}; empty if the node does not respond
  * @param commit the commit of its build; empty if that is unknown
  * @param differs whether a comparison has found that its state differs, see {@link StateComparison}
  * @param lag how many of the leader's log entries it lacks; empty if that is unknown
- * @param healthy whether it confirms changes and serves clients; false if the leader is older than 0.2.0, and cannot
- *     report it
- * @param mayStop whether the other healthy nodes form a quorum; also false with such a leader
+ * @param healthy whether it confirms changes and serves clients
+ * @param mayStop whether the other healthy nodes form a quorum
  */
 public record NodeDetails(
         String name,

@@ -3,7 +3,7 @@ package io.claviger.client;
 import io.claviger.LockClient;
 import io.claviger.client.PendingRequest.Failure;
 import io.claviger.client.PendingRequest.FailureCause;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import java.util.List;

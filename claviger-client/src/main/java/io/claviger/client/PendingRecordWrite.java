@@ -9,7 +9,7 @@ import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.Reasons;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.WriteGuard;
 import java.util.Optional;

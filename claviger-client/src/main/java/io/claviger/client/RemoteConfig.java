@@ -4,8 +4,8 @@ import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.ClientLabel;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.internal.text.ClientLabel;
+import io.claviger.spi.SystemTimeSource;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,6 +25,8 @@ public final class RemoteConfig {
 
     /** Default timeout for connecting to a server: 5 s. */
     public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final String LOOPBACK = "(?i)(.*\\.)?localhost|127(\\.[0-9]+){3}|::1|0\\.0\\.0\\.0";
 
     /**
      * The PEM files of an encrypted connection.
@@ -51,6 +53,7 @@ public final class RemoteConfig {
     private final Optional<TlsFiles> tls;
     private final Optional<String> password;
     private final Optional<Path> passwordFile;
+    private final boolean passwordWithoutTls;
     private final Consumer<String> refusalListener;
     private final Duration sessionTtl;
     private final Duration connectTimeout;
@@ -66,6 +69,7 @@ public final class RemoteConfig {
         this.tls = builder.tls;
         this.password = builder.password;
         this.passwordFile = builder.passwordFile;
+        this.passwordWithoutTls = builder.passwordWithoutTls;
         this.refusalListener = builder.refusalListener;
         this.sessionTtl = builder.sessionTtl;
         this.connectTimeout = builder.connectTimeout;
@@ -109,7 +113,7 @@ public final class RemoteConfig {
      *
      * @throws io.claviger.UnavailableException if no server could be reached in time
      * @throws io.claviger.RejectedException if the server refuses this client, or is not a Claviger server
-     * @throws IllegalArgumentException if a TLS file cannot be used
+     * @throws IllegalArgumentException if a TLS file cannot be used, or a password would go to another host in plain text
      */
     public LockClient connect() {
         return LockClient.over(connectBackend());
@@ -124,7 +128,7 @@ public final class RemoteConfig {
      *
      * @throws io.claviger.UnavailableException if no server could be reached in time
      * @throws io.claviger.RejectedException if the server refuses this client, or is not a Claviger server
-     * @throws IllegalArgumentException if a TLS file cannot be used
+     * @throws IllegalArgumentException if a TLS file cannot be used, or a password would go to another host in plain text
      */
     public RemoteAdmin connectAdmin() {
         return RemoteAdmin.connect(settings(), newConnector());
@@ -135,6 +139,15 @@ public final class RemoteConfig {
     }
 
     ClientSettings settings() {
+        if (password.isPresent() && tls.isEmpty() && !passwordWithoutTls) {
+            for (ServerAddress server : servers) {
+                if (server.socket().isEmpty() && !server.host().matches(LOOPBACK)) {
+                    throw new IllegalArgumentException(
+                            "the password would go to " + server.host()
+                                    + " in plain text. Add ca=FILE or tls=on to the URL. If the server has no TLS, add tls=off");
+                }
+            }
+        }
         ReloadablePassword credential = new ReloadablePassword(password.orElse(""), passwordFile, refusalListener);
         return new ClientSettings(
                 servers, credential, sessionTtl, connectTimeout, this::label, executor, lazy, failFast, eagerSend);
@@ -203,6 +216,7 @@ public final class RemoteConfig {
         private Optional<TlsFiles> tls = Optional.empty();
         private Optional<String> password = Optional.empty();
         private Optional<Path> passwordFile = Optional.empty();
+        private boolean passwordWithoutTls;
         private Consumer<String> refusalListener = reason -> {};
         private Duration sessionTtl = DEFAULT_SESSION_TTL;
         private Duration connectTimeout = DEFAULT_CONNECT_TIMEOUT;
@@ -220,6 +234,7 @@ public final class RemoteConfig {
             this.tls = config.tls;
             this.password = config.password;
             this.passwordFile = config.passwordFile;
+            this.passwordWithoutTls = config.passwordWithoutTls;
             this.refusalListener = config.refusalListener;
             this.sessionTtl = config.sessionTtl;
             this.connectTimeout = config.connectTimeout;
@@ -273,6 +288,15 @@ public final class RemoteConfig {
         public Builder password(String secret, Path source) {
             password(secret);
             this.passwordFile = Optional.of(source);
+            return this;
+        }
+
+        /**
+         * Sets whether the client may send its password to another host without TLS, where others can read it. Default: false. The option
+         * {@code tls=off} of a URI allows it too.
+         */
+        public Builder passwordWithoutTls(boolean isAllowed) {
+            this.passwordWithoutTls = isAllowed;
             return this;
         }
 

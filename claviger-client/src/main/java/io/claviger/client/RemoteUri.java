@@ -2,10 +2,10 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.RemoteConfig.TlsFiles;
-import io.claviger.internal.FilePathParser;
-import io.claviger.internal.ServerListParser;
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.UrlOptions;
+import io.claviger.internal.text.FilePathParser;
+import io.claviger.internal.text.ServerListParser;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.UrlOptions;
 import io.claviger.tls.PasswordFileReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -79,6 +79,7 @@ final class RemoteUri {
 
     private static void apply(UrlOptions options, RemoteConfig.Builder builder) {
         tls(options).ifPresent(builder::tls);
+        builder.passwordWithoutTls(!options.flag("tls").orElse(true));
         options.passwordFile().ifPresent(file -> builder.password(PasswordFileReader.read(file), file));
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);

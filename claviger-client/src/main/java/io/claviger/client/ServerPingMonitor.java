@@ -1,7 +1,7 @@
 package io.claviger.client;
 
-import io.claviger.internal.BoundSessionTimeouts;
 import io.claviger.spi.TimeSource;
+import io.claviger.wire.BoundSessionTimeouts;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 

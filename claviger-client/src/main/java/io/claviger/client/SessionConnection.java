@@ -261,7 +261,7 @@ final class SessionConnection {
                 if (!isCurrent()) {
                     return;
                 }
-                listener.received(response, before);
+                listener.received(connector.screen(response), before);
             }
         }
 

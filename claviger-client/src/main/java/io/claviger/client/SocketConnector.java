@@ -1,6 +1,8 @@
 package io.claviger.client;
 
 import io.claviger.ServerAddress;
+import io.claviger.wire.NativeProtocol;
+import io.claviger.wire.Response;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -64,7 +66,8 @@ final class SocketConnector implements Connector {
     public void execute(Runnable task) {
         tasks.add(task);
         // A virtual thread could lose its carrier thread while it runs the tasks, and all others would wait.
-        if (BackgroundIoThread.isCurrent() || (!isShared() && !isVirtual(Thread.currentThread()))) {
+        if (BackgroundIoThread.isCurrent()
+                || (!isShared() && !Thread.currentThread().isVirtual())) {
             runTasks();
         } else if (runner.get() == null) {
             // A thread that runs tasks now will find this one too.
@@ -145,10 +148,10 @@ final class SocketConnector implements Connector {
         boolean alone = sharing.beginWait();
         try {
             // A virtual thread that blocks on a socket would occupy its carrier thread.
-            if (!alone || isVirtual(currentThread) || !sharing.countWaitAlone()) {
+            if (!alone || currentThread.isVirtual() || !sharing.countWaitAlone()) {
                 readInBackground();
             }
-            if (sharing.isSharedByFew() && !isVirtual(currentThread)) {
+            if (sharing.isSharedByFew() && !currentThread.isVirtual()) {
                 pollThenSleep(future, limitNanos);
             } else {
                 sleep(future, limitNanos);
@@ -221,11 +224,6 @@ final class SocketConnector implements Connector {
         }
     }
 
-    /** Returns whether a thread is virtual. Java 17 has no method for this. */
-    private static boolean isVirtual(Thread thread) {
-        return thread.getClass().getName().endsWith("VirtualThread");
-    }
-
     private void wake(Thread thread) {
         if (thread != Thread.currentThread()) {
             SocketStream stream = current;
@@ -242,6 +240,19 @@ final class SocketConnector implements Connector {
     }
 
     // ------------------------------------------------------------------------------------------ connections
+
+    @Override
+    public Response screen(Response response) {
+        boolean isTooOld =
+                (response instanceof Response.Opened opened && opened.level() < NativeProtocol.OLDEST_SERVER_LEVEL)
+                        || (response instanceof Response.Accepted accepted
+                                && accepted.level() < NativeProtocol.OLDEST_SERVER_LEVEL);
+        return isTooOld
+                ? new Response.Closed(
+                        true,
+                        "this client needs a server of 0.4.0 or newer. Upgrade the server first, or all nodes of its cluster")
+                : response;
+    }
 
     @Override
     public Connector another() {

@@ -2,7 +2,7 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import io.claviger.wire.NativeProtocol;
 import java.io.IOException;
 import java.net.InetAddress;

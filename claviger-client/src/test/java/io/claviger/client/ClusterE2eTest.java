@@ -109,9 +109,7 @@ class ClusterE2eTest {
             cluster.stop("c");
             delete(folder.resolve("c"));
             cluster.start("c");
-            assertThat(admin.letIn("c", ""))
-                    .extracting(RemoteAdmin.Node::name)
-                    .containsExactlyInAnyOrder("a", "b", "c");
+            assertThat(admin.letIn("c", "")).extracting(NodeDetails::name).containsExactlyInAnyOrder("a", "b", "c");
             assertThatThrownBy(() -> admin.letIn("d", "")).hasMessageContaining("there is no node 'd'");
             assertThatThrownBy(() -> admin.remove("c")).hasMessageContaining("needs 3 nodes");
             cluster.stop("a");
@@ -142,7 +140,7 @@ class ClusterE2eTest {
             assertThat(admin.letIn("d", cluster.address("d"))).hasSize(4);
             assertThatThrownBy(() -> admin.letIn("b", "-")).hasMessageContaining("is not an address");
             // The first node has founded the cluster, and leads it.
-            assertThat(admin.remove("a")).extracting(RemoteAdmin.Node::name).containsExactly("b", "c", "d");
+            assertThat(admin.remove("a")).extracting(NodeDetails::name).containsExactly("b", "c", "d");
             cluster.stop("b");
             cluster.stop("a");
             lease.renew();

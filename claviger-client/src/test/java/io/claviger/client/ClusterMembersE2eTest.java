@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
-import io.claviger.client.RemoteAdmin.Node;
 import io.claviger.fixtures.server.TestCluster;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
@@ -68,7 +67,7 @@ class ClusterMembersE2eTest {
     private static List<String> followers(RemoteAdmin admin) {
         return admin.nodes().stream()
                 .filter(node -> !node.state().startsWith("leads"))
-                .map(Node::name)
+                .map(NodeDetails::name)
                 .toList();
     }
 
@@ -83,7 +82,7 @@ class ClusterMembersE2eTest {
                     .hasMessageContainingAll("3 of 4 nodes", "node d does not answer, node e does not answer");
             assertThatThrownBy(() -> admin.remove("a")).hasMessageContainingAll("no majority", "Nothing was changed");
             assertThat(admin.remove("e")).hasSize(4);
-            assertThat(admin.remove("d")).extracting(Node::name).containsExactly("a", "b", "c");
+            assertThat(admin.remove("d")).extracting(NodeDetails::name).containsExactly("a", "b", "c");
         }
     }
 
@@ -102,7 +101,9 @@ class ClusterMembersE2eTest {
             members.put(lost, address);
             cluster.stop("h", lost);
             cluster.startIn(lost, folder.resolve("new"));
-            assertThat(admin.letIn(lost, "")).extracting(Node::name).containsExactly("a", "b", "c", "d", "e", "f", "g");
+            assertThat(admin.letIn(lost, ""))
+                    .extracting(NodeDetails::name)
+                    .containsExactly("a", "b", "c", "d", "e", "f", "g");
         }
     }
 
@@ -120,7 +121,11 @@ class ClusterMembersE2eTest {
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("node 'a' leads the cluster");
             assertThatThrownBy(() -> admin.letIn("a", "")).hasMessageContaining("node 'a' is a member already");
-            assertThat(admin.nodes()).hasSize(4).first().isEqualTo(new Node("a", address.toString(), "leads"));
+            assertThat(admin.nodes())
+                    .hasSize(4)
+                    .first()
+                    .extracting(NodeDetails::name, NodeDetails::address, NodeDetails::state)
+                    .containsExactly("a", address.toString(), "leads");
         } finally {
             leader.close();
         }
@@ -156,21 +161,28 @@ class ClusterMembersE2eTest {
             String failing = "127.0.0.1:" + proxy.getLocalPort();
             Future<?> passed = threads.submit(() -> passOnTheInvitation(proxy));
             CompletableFuture<String> progress = new CompletableFuture<>();
-            Future<?> add = threads.submit(() -> admin.letIn("d", failing, progress::complete));
+            Future<?> add = addInBackground(admin, failing, progress);
             assertThat(progress.get()).containsAnyOf("does not answer", "lags by");
             passed.get();
             CompletableFuture<String> progressAgain = new CompletableFuture<>();
-            Future<?> repeated = threads.submit(() -> admin.letIn("d", failing, progressAgain::complete));
+            Future<?> repeated = addInBackground(admin, failing, progressAgain);
             progressAgain.get();
 
             assertThat(admin.nodes().get(3).state()).startsWith("joins: ");
             assertThatThrownBy(() -> admin.remove("b")).hasMessageContainingAll("'d' is being added", "cluster cancel");
-            assertThat(admin.cancelMemberChange()).extracting(Node::name).containsExactly("a", "b", "c");
+            assertThat(admin.cancelMemberChange()).extracting(NodeDetails::name).containsExactly("a", "b", "c");
             assertThatThrownBy(add::get).hasMessageContainingAll("has cancelled", "The members are unchanged");
             assertThatThrownBy(repeated::get).hasMessageContaining("has cancelled");
             assertThatThrownBy(admin::cancelMemberChange).hasMessageContaining("no change of members is under way");
             assertThat(admin.letIn("d", direct)).hasSize(4);
         }
+    }
+
+    /** Adds node d. If that ends before any progress, {@code progress} fails with the reason. */
+    private Future<?> addInBackground(RemoteAdmin admin, String address, CompletableFuture<String> progress) {
+        return CompletableFuture.supplyAsync(() -> admin.letIn("d", address, progress::complete), threads)
+                .whenComplete((nodes, failure) -> progress.completeExceptionally(
+                        new AssertionError("the add has ended without progress: " + nodes, failure)));
     }
 
     /** Connects the leader to node d for its card and its invitation. Then closes all connections, until the test ends. */

@@ -12,11 +12,16 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.client.RemoteConfig.TlsFiles;
+import io.claviger.engine.ByteWriter;
+import io.claviger.engine.OwnerKey;
 import io.claviger.fixtures.pki.TestPki;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.server.security.Security;
 import io.claviger.testkit.internal.FreePorts;
+import io.claviger.wire.NativeProtocol;
+import io.claviger.wire.Response;
+import io.claviger.wire.ServerFrame;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -111,6 +116,19 @@ class ConnectErrorsTest {
         } catch (IOException ended) {
             // The client has disconnected, or the test has ended.
             return;
+        }
+    }
+
+    @Test
+    void aServerThatIsTooOldIsRefused() throws IOException {
+        ByteWriter frame = new ByteWriter();
+        int begin = ServerFrame.begin(0, frame);
+        ServerFrame.write(new Response.Opened(NativeProtocol.OLDEST_SERVER_LEVEL - 1, 1, new OwnerKey(1, 2)), frame);
+        ServerFrame.end(begin, frame);
+        try (ServerSocket old = answering(Optional.of(new String(frame.toByteArray(), StandardCharsets.US_ASCII)))) {
+            assertThat(trouble(RemoteConfig.builder(), old.getLocalPort()))
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContainingAll("0.4.0 or newer", "Upgrade the server first");
         }
     }
 

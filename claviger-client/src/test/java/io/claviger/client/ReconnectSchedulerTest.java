@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.test.VirtualTime;
 import java.nio.ByteBuffer;
 import java.time.Duration;

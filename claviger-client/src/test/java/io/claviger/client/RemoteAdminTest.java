@@ -17,8 +17,6 @@ import io.claviger.testkit.internal.FreePorts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -145,17 +143,6 @@ class RemoteAdminTest {
             assertThat(lost.join()).hasToString("REVOKED");
             assertThat(admin.unlock("free", Grants.all(), Urgency.WHEN_SAFE)).isZero();
         }
-    }
-
-    @Test
-    void theShortConstructorOfAClaimSetsNoKey() {
-        OptionalLong token = OptionalLong.of(7);
-        Duration age = Duration.ofSeconds(3);
-        Optional<Duration> left = Optional.of(Duration.ofSeconds(4));
-        Optional<String> actor = Optional.of("job");
-        assertThat(new RemoteAdmin.Claim(1, "host", 2, token, age, left, false, actor, true))
-                .isEqualTo(new RemoteAdmin.Claim(
-                        1, "host", 2, token, age, left, false, actor, true, false, Optional.empty()));
     }
 
     @Test

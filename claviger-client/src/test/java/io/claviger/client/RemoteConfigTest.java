@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,5 +134,18 @@ class RemoteConfigTest {
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> builder.connectTimeout(Duration.ofSeconds(-1)))
                 .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void aPasswordGoesToAnotherHostInPlainTextOnlyOnRequest() {
+        Function<String, RemoteConfig> config =
+                uri -> RemoteConfig.parse(uri).toBuilder().password("secret").build();
+        assertThatThrownBy(config.apply("claviger://localhost,lock1.invalid")::connect)
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("the password would go to lock1.invalid in plain text");
+        for (String uri : List.of(
+                "claviger://h?tls=off", "claviger://h?tls=on", "claviger://127.0.0.2,[::1]", "claviger+unix:/socket")) {
+            assertThat(config.apply(uri).settings().servers()).isNotEmpty();
+        }
     }
 }

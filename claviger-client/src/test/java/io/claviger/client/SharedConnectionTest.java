@@ -12,7 +12,7 @@ import io.claviger.ServerAddress;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -57,6 +57,7 @@ public record EncodedHandOff(String name, OwnerKey ticket, LockOptions options) 
                     lease,
                     Renewal.valueOf(parts[3].toUpperCase(java.util.Locale.ROOT)),
                     Optional.empty(),
+                    Optional.empty(),
                     Optional.empty());
             String name = new String(Base64.getUrlDecoder().decode(parts[4]), StandardCharsets.UTF_8);
             if (name.isEmpty() || !EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH)) {

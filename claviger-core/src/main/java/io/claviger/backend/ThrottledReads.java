@@ -1,7 +1,7 @@
 package io.claviger.backend;
 
 import io.claviger.UnavailableException;
-import io.claviger.internal.Throttling;
+import io.claviger.internal.failure.Throttling;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;

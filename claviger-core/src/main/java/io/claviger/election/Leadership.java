@@ -4,6 +4,7 @@ import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.internal.holds.AcquiredLeases;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -19,6 +20,8 @@ public final class Leadership implements AutoCloseable {
 
     Leadership(Lease lease) {
         this.lease = lease;
+        // The thread that has campaigned usually goes on to other work.
+        AcquiredLeases.forget(lease);
     }
 
     /**

@@ -3,7 +3,8 @@ package io.claviger.engine;
 /**
  * Marks the sessions that a server opens for its own purposes, and under whose grants no client works. It is normal that
  * they expire. So the {@link EngineObserver} is notified neither of their expiry, nor of the end of their grants,
- * except by a revocation.
+ * except by a revocation. Such a grant is a <i>reservation</i>: the waiter's client adopts it next, and the observer and
+ * watches count the two as one grant.
  *
  * <p>The mark is a part of the secret. So snapshots keep it, and no result of a command depends on it. A client cannot
  * set it, because servers store only the hashes of clients' secrets.

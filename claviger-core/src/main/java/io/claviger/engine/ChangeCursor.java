@@ -186,7 +186,7 @@ public final class ChangeCursor {
     /** Returns false if the visitor has stopped. */
     private boolean visitHolders(LockState lock, Predicate<WatchedChange> visitor) {
         for (Claim holder = lock.holders; holder != null; ) {
-            if (!visitor.test(log.grantOf(holder))) {
+            if (!visitor.test(log.listed(holder))) {
                 return false;
             }
             holder = holder.lockNext == lock.holders ? null : holder.lockNext;

@@ -1,7 +1,10 @@
 package io.claviger.engine;
 
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The newest changes of an engine, for watches. It is not a part of the state: no result and no snapshot depends on it,
@@ -41,6 +44,12 @@ public final class ChangeLog {
     /** The newest grants that have left their sessions, by token. The state no longer has their labels and actors. */
     private final TreeMap<Long, WatchedChange.Granted> grantsWithoutSession = new TreeMap<>();
 
+    /**
+     * The tokens of the reservations of which no watch knows. Their adopters follow within a round trip. Only a log that
+     * serves the watches can tell that, because the snapshot of another process may have listed one.
+     */
+    private final Set<Long> hidden = new TreeSet<>();
+
     private long cursors;
     private long closedCursors;
 
@@ -73,6 +82,7 @@ public final class ChangeLog {
 
     void closeCursors() {
         closedCursors = cursors;
+        hidden.clear();
         records.waiting.clear();
         locks.waiting.clear();
     }
@@ -110,7 +120,24 @@ public final class ChangeLog {
     }
 
     void granted(Claim claim) {
-        add(locks, grantOf(claim));
+        if (claim.session.isAuxiliary() && cursors > closedCursors) {
+            hidden.add(claim.number);
+        } else {
+            add(locks, grantOf(claim));
+        }
+    }
+
+    /** Records the grant of a reservation after all, because no adopter takes its place. */
+    void reveal(Claim claim) {
+        if (!hidden.isEmpty() && hidden.remove(claim.number)) {
+            add(locks, Objects.requireNonNullElseGet(grantsWithoutSession.get(claim.number), () -> grantOf(claim)));
+        }
+    }
+
+    /** Returns a holder for a snapshot. That shows a reservation too, since its lock is taken, so its end must follow. */
+    WatchedChange.Granted listed(Claim holder) {
+        hidden.remove(holder.number);
+        return grantOf(holder);
     }
 
     /** Records that a grant is about to be handed off, or to stay only for its minimum time. */
@@ -124,7 +151,10 @@ public final class ChangeLog {
     /** Records that a holder or a waiter is about to leave its lock. */
     void leaves(Claim claim, EndedGrant.Cause cause) {
         LockState lock = claim.lock;
-        if (claim.holds()) {
+        if (claim.holds() && cause == EndedGrant.Cause.HANDED_OFF && hidden.remove(claim.number)) {
+            grantsWithoutSession.remove(claim.number);
+        } else if (claim.holds()) {
+            reveal(claim);
             WatchedChange.Granted former = claim.hasSession() ? null : grantsWithoutSession.remove(claim.number);
             boolean last = lock.used() == claim.permits && cause != EndedGrant.Cause.HANDED_OFF;
             ChangeRingBuffer.ChangeSlot slot = add(

@@ -262,11 +262,7 @@ final class CommandApplier {
         if (command.renewing() == Renewing.BY_KEY) {
             claim.renewByKeyOnly();
         }
-        state.leaves(parked, EndedGrant.Cause.HANDED_OFF);
-        // Do not use free(Claim) here: the permits go directly to the new holder, and no waiter may get them.
-        state.end(parked);
-        state.register(claim, command.actor());
-        state.grant(claim);
+        state.adopt(parked, claim, command.actor());
         return ReplyFactory.granted(claim);
     }
 

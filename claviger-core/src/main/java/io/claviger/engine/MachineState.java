@@ -3,13 +3,21 @@ package io.claviger.engine;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The state of the engine, with the basic changes to claims and records. */
 final class MachineState {
     private static final int CLAIM_BYTES = 160;
     private static final int LOCK_BYTES = 120;
+
+    /**
+     * The tokens of the grants that a server keeps ready for a waiter; see {@link AuxiliarySessionMarker}. No result and no
+     * snapshot depends on them.
+     */
+    private final Set<Long> reservations = new TreeSet<>();
 
     /** If a command ends more than some claims and an eighth of all, reading the whole tables is faster than searching them. */
     private static final int FEW_CLAIMS = 16;
@@ -242,10 +250,31 @@ final class MachineState {
 
     /** Grants a claim its permits, with the next token and a lease that starts now. */
     void grant(Claim claim) {
+        observer.granted(claim.waits() ? Math.max(1, nowNanos - claim.renewedNanos) : 0);
+        grantUnobserved(claim);
+        if (claim.session.isAuxiliary()) {
+            reservations.add(claim.number);
+        }
+    }
+
+    /** Moves the permits of a parked grant to a claim, which gets the next token. */
+    void adopt(Claim parked, Claim claim, String actor) {
+        boolean isCounted = reservations.contains(parked.number);
+        leaves(parked, EndedGrant.Cause.HANDED_OFF);
+        // Do not use free(Claim) here: the permits go directly to the new holder, and no waiter may get them.
+        end(parked);
+        register(claim, actor);
+        if (isCounted) {
+            grantUnobserved(claim);
+        } else {
+            grant(claim);
+        }
+    }
+
+    private void grantUnobserved(Claim claim) {
         if (!claim.lock.fits(claim.permits)) {
             throw new IllegalStateException("more permits than the capacity of " + claim.lock.name);
         }
-        observer.granted(claim.waits() ? Math.max(1, nowNanos - claim.renewedNanos) : 0);
         claim.number = ++lastToken;
         claim.begin(nowNanos);
         if (claim instanceof MinimumHoldClaim minimumHold && minimumHold.takenUntilNanos == 0) {
@@ -292,6 +321,7 @@ final class MachineState {
     /** Takes a grant away from its holder, but keeps the permits taken until the minimum time has passed. */
     void keep(Claim claim) {
         if (changes != null) {
+            changes.reveal(claim);
             changes.leavesSession(claim);
         }
         count(claim, -1);
@@ -312,6 +342,9 @@ final class MachineState {
 
     /** Notifies watches that a claim is about to leave its lock. */
     void leaves(Claim claim, EndedGrant.Cause cause) {
+        if (!reservations.isEmpty() && claim.holds()) {
+            reservations.remove(claim.number);
+        }
         if (changes != null) {
             changes.leaves(claim, cause);
         }

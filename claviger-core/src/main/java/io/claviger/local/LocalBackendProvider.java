@@ -4,6 +4,7 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.LockMachine;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
+import io.claviger.spi.SystemTimeSource;
 import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.Map;

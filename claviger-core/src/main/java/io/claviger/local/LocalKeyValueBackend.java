@@ -8,7 +8,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.engine.Rejection;
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.Reasons;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;

@@ -19,6 +19,12 @@ public enum JobMetric {
     FAILED_ONCE(
             "claviger.job.failed.once",
             "1 if the job has failed, but only in one run, and the next one follows within an hour"),
+    WARNING(
+            "claviger.job.warning",
+            "1 if the job is healthy, but one of its hosts is not, or two schedules alternate; 0 if it is muted"),
+    MISSED_RUNS(
+            "claviger.job.missed.runs",
+            "The runs before the newest one that were missed or have failed, for as long as runs are kept"),
     MUTED("claviger.job.muted", "1 while the job is muted"),
     LAST_SUCCESS("claviger.job.last.success.timestamp.seconds", "The end of the last successful run; 0 without one"),
     LAST_DURATION("claviger.job.last.duration.seconds", "The length of the last attempt that has ended");
@@ -81,6 +87,9 @@ public enum JobMetric {
             case OVERDUE -> job.needsAttention() && job.state() == JobStatus.State.OVERDUE ? 1 : 0;
             case FAILED -> job.needsAttention() && job.state() == JobStatus.State.FAILED ? 1 : 0;
             case FAILED_ONCE -> job.needsAttention() && !job.isCritical() ? 1 : 0;
+            case WARNING ->
+                job.isHealthy() && job.mutedUntil().isEmpty() && !job.warnings().isEmpty() ? 1 : 0;
+            case MISSED_RUNS -> job.missedCount();
             case MUTED -> job.mutedUntil().isPresent() ? 1 : 0;
             case LAST_SUCCESS -> job.lastSuccess().orElse(Instant.EPOCH).toEpochMilli() / 1e3;
             case LAST_DURATION -> job.lastDuration().orElse(Duration.ZERO).toMillis() / 1e3;

@@ -1,5 +1,7 @@
 package io.claviger.once;
 
+import static io.claviger.internal.text.DurationMath.times;
+
 import java.time.DateTimeException;
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -66,7 +68,7 @@ public enum CalendarPeriod {
 
     /** Returns how long the record of a run is kept after its last write: two periods, and 35 days at least. */
     public Duration retention() {
-        Duration two = maxLength.multipliedBy(2);
+        Duration two = times(maxLength, 2);
         return two.compareTo(MIN_RETENTION) > 0 ? two : MIN_RETENTION;
     }
 

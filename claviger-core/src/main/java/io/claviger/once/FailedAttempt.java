@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.UrlEncodedFields;
+import io.claviger.internal.text.UrlEncodedFields;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
@@ -9,16 +9,18 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * An attempt that {@code claviger run --keep-output} has kept (SPEC O38). Its texts come from a record that any client of
+ * An attempt that {@code claviger run} has kept (SPEC O38). Its texts come from a record that any client of
  * the job can write. They have limited lengths, but any characters.
  *
  * <p>Internal; may change in any release.
  *
  * @param key the key of its run, truncated after 255 characters
  * @param time its end by the clock of its host, or its start if it has not reported an end
- * @param status empty if it has not reported its end; 0 for a success whose output could not be passed on
+ * @param status empty if it has not reported its end; 0 for a success whose output could not be passed on, or whose work
+ *     in the background was stopped
  * @param reason the lines that most likely name the cause; may be empty
- * @param isOpen whether its host has not succeeded since
+ * @param isOpen whether it counts for a {@link HostWarning}, which ends at the latest when its host succeeds
+ * @param runsSince the runs that have succeeded without its host since that host's last failure, while it had a warning
  */
 public record FailedAttempt(
         String key,
@@ -28,7 +30,11 @@ public record FailedAttempt(
         OptionalInt status,
         String reason,
         Output output,
-        boolean isOpen) {
+        boolean isOpen,
+        int runsSince) {
+    /** Begins the reason of such a success. A field of its own would be dropped when an older client rewrites the record. */
+    private static final String STOPPED_WORK = "its work in the background was stopped by ";
+
     private static final int TIMED_OUT = 124;
     private static final int SIGNAL_BASE = 128;
 
@@ -41,7 +47,8 @@ public record FailedAttempt(
 
     /** Why an attempt has no text, although it may have printed some. */
     public enum Gap {
-        NOT_CAPTURED("the output was not captured, as at a terminal or without Perl"),
+        NOT_REQUESTED("no output is kept without --keep-output"),
+        NOT_CAPTURED("the output was not captured, as at a terminal or in an unreadable file"),
         DISPLACED("the output has made room for newer attempts");
 
         private final String words;
@@ -67,19 +74,34 @@ public record FailedAttempt(
 
         public static final Output NONE = of("");
 
+        /** The first line of a text that is not the whole output. As a part of the text, every reader shows it. */
+        private static final String CUT = "(earlier output was cut)\n";
+
         /** Returns a text, or its end if it is too long. */
         public static Output of(String text) {
             return new Output(text, Optional.empty()).last(MAX_LENGTH);
+        }
+
+        /** Like {@link #of}, for a text whose beginning is missing. */
+        public static Output ofEnd(String text) {
+            return of(CUT + text);
         }
 
         public static Output missing(Gap gap) {
             return new Output("", Optional.of(gap));
         }
 
-        /** Returns at most this many characters. They begin with a whole line, unless that would cost half of them. */
-        Output last(int length) {
-            if (text.length() <= length) {
+        /**
+         * Returns at most this many characters. After the note of the cut, they begin with a whole line, unless that
+         * would cost half of them.
+         */
+        Output last(int limit) {
+            if (text.length() <= limit) {
                 return this;
+            }
+            int length = limit - CUT.length();
+            if (length <= 0) {
+                return missing(Gap.DISPLACED);
             }
             int start = text.length() - length;
             int line = text.indexOf('\n', start - 1) + 1;
@@ -88,8 +110,30 @@ public record FailedAttempt(
             } else if (start < text.length() && Character.isLowSurrogate(text.charAt(start))) {
                 start++;
             }
-            return new Output(text.substring(start), gap);
+            return new Output(CUT + text.substring(start), gap);
         }
+    }
+
+    /** Creates an attempt after which no run was counted. */
+    public FailedAttempt(
+            String key,
+            int number,
+            String host,
+            Instant time,
+            OptionalInt status,
+            String reason,
+            Output output,
+            boolean isOpen) {
+        this(key, number, host, time, status, reason, output, isOpen, 0);
+    }
+
+    /**
+     * Returns an attempt of this host whose command has ended with 0, but whose work in the background was just stopped.
+     *
+     * @param cause what has stopped it, such as {@code --at-most}
+     */
+    public static FailedAttempt succeededInPart(Attempt attempt, Instant end, String cause, Output output) {
+        return of(attempt, end, 0, STOPPED_WORK + cause, output);
     }
 
     /** Returns an attempt of this host that has just ended. */
@@ -125,7 +169,7 @@ public record FailedAttempt(
         }
         int code = status.getAsInt();
         if (code == 0) {
-            return "succeeded, but its output was lost";
+            return hasStoppedWork() ? "succeeded in part" : "succeeded, but its output was lost";
         }
         if (code == TIMED_OUT) {
             return "reached its time limit (status " + code + ")";
@@ -139,16 +183,24 @@ public record FailedAttempt(
         return status.equals(OptionalInt.of(0));
     }
 
+    boolean hasStoppedWork() {
+        return hasSucceeded() && reason.startsWith(STOPPED_WORK);
+    }
+
+    FailedAttempt withRunsSince(int runs) {
+        return new FailedAttempt(key, number, host, time, status, reason, output, isOpen, runs);
+    }
+
     FailedAttempt closed() {
         return new FailedAttempt(key, number, host, time, status, reason, output, false);
     }
 
     FailedAttempt withOutput(Output other) {
-        return new FailedAttempt(key, number, host, time, status, reason, other, isOpen);
+        return new FailedAttempt(key, number, host, time, status, reason, other, isOpen, runsSince);
     }
 
     FailedAttempt withReason(String other) {
-        return new FailedAttempt(key, number, host, time, status, other, output, isOpen);
+        return new FailedAttempt(key, number, host, time, status, other, output, isOpen, runsSince);
     }
 
     /** Reads the fields whose names begin with a prefix. Throws an {@link IllegalArgumentException} if one is wrong. */
@@ -169,7 +221,8 @@ public record FailedAttempt(
                         .map(Output::missing)
                         .orElseGet(() ->
                                 Output.of(fields.optional(prefix + "output").orElse(""))),
-                fields.all(prefix + "open").contains("true"));
+                fields.all(prefix + "open").contains("true"),
+                fields.optional(prefix + "runs_since").map(Integer::parseInt).orElse(0));
     }
 
     void addTo(UrlEncodedFields fields, String prefix) {
@@ -187,6 +240,9 @@ public record FailedAttempt(
         output.gap().ifPresent(gap -> fields.add(prefix + "gap", gap.stored()));
         if (isOpen) {
             fields.add(prefix + "open", true);
+        }
+        if (runsSince > 0) {
+            fields.add(prefix + "runs_since", runsSince);
         }
     }
 }

@@ -3,11 +3,11 @@ package io.claviger.once;
 import io.claviger.RejectedException;
 import io.claviger.backend.ThrottledReads;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -64,10 +64,16 @@ public final class FailedAttemptStore {
         });
     }
 
-    /** Notes that the host of an attempt has succeeded. It writes only if that host has failed since its last success. */
-    public CompletableFuture<Void> succeeded(Attempt attempt) {
+    /**
+     * Notes that an attempt has succeeded. It writes only if its host has failed since its last success, or if another
+     * host has a warning.
+     *
+     * @param isPeriodic whether the key of the attempt comes from a period or a schedule
+     */
+    public CompletableFuture<Void> succeeded(Attempt attempt, boolean isPeriodic) {
         JobRun run = attempt.run();
-        return edit(run.name(), record -> record.afterSuccessOn(run.host()));
+        return edit(
+                run.name(), record -> record.afterSuccess(run.host(), FailedAttempt.truncated(run.key()), isPeriodic));
     }
 
     /** Removes the attempts of a run. <b>Blocks</b>. */

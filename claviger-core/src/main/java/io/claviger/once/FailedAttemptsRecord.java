@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.UrlEncodedFields;
+import io.claviger.internal.text.UrlEncodedFields;
 import io.claviger.kv.Value;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -32,9 +32,11 @@ public record FailedAttemptsRecord(List<FailedAttempt> attempts, Duration keep) 
     static final int MAX_PERIODIC_BYTES = 12 << 10;
     static final int MAX_KEYED_BYTES = 4 << 10;
 
+    /** The warning about a host ends when so many runs have succeeded without it, because it may be retired. */
+    static final int RUNS_UNTIL_LAPSE = 3;
+
     private static final int FORMAT = 1;
 
-    /** Without this field, {@code once forget --prefix} of 0.4.0 to 0.6.0 would take the job for a periodic one. */
     private static final String KEEP = "keep_ms";
 
     /** Reads a record. Returns empty if it is damaged, or has a newer format. */
@@ -70,6 +72,7 @@ public record FailedAttemptsRecord(List<FailedAttempt> attempts, Duration keep) 
         List<FailedAttempt> next =
                 new ArrayList<>(newest.hasSucceeded() ? afterSuccessOn(newest.host()).attempts : attempts);
         next.removeIf(old -> old.time().isBefore(oldest));
+        next.replaceAll(old -> old.host().equals(newest.host()) ? old.withRunsSince(0) : old);
         next.add(0, newest);
         if (next.size() > MAX_ATTEMPTS) {
             displaceOne(next);
@@ -128,8 +131,37 @@ public record FailedAttemptsRecord(List<FailedAttempt> attempts, Duration keep) 
                 : attempt.withReason(reason < 2 ? "" : JobRecordFields.truncate(attempt.reason(), reason / 2));
     }
 
-    /** Notes that a host has succeeded. Its attempts stay. */
-    public FailedAttemptsRecord afterSuccessOn(String host) {
+    /**
+     * Notes a success. It ends the warning about its own host, and brings those about other hosts closer to their end.
+     * All attempts stay.
+     *
+     * @param isPeriodic whether the key comes from a period or a schedule
+     */
+    FailedAttemptsRecord afterSuccess(String host, String key, boolean isPeriodic) {
+        FailedAttemptsRecord own = afterSuccessOn(host);
+        List<FailedAttempt> next = new ArrayList<>(own.attempts);
+        next.replaceAll(old -> old.isOpen() ? own.afterSuccessElsewhere(old, key, isPeriodic || isPeriodic()) : old);
+        return next.equals(own.attempts) ? own : fitted(next);
+    }
+
+    private FailedAttempt afterSuccessElsewhere(FailedAttempt attempt, String key, boolean isPeriodic) {
+        List<FailedAttempt> open = attempts.stream()
+                .filter(other -> other.isOpen() && other.host().equals(attempt.host()))
+                .toList();
+        if (!HostWarning.followsFrom(open)) {
+            return attempt;
+        }
+        long ofThisRun = open.stream().filter(other -> other.key().equals(key)).count();
+        if (ofThisRun > 0) {
+            // A key may be the last one for months, and its hosts may be pods that no longer exist.
+            return !isPeriodic && ofThisRun == open.size() ? attempt.closed() : attempt;
+        }
+        int before = open.get(0).runsSince();
+        return before >= RUNS_UNTIL_LAPSE - 1 ? attempt.closed() : attempt.withRunsSince(before + 1);
+    }
+
+    /** Closes the attempts of a host. */
+    FailedAttemptsRecord afterSuccessOn(String host) {
         return new FailedAttemptsRecord(
                 attempts.stream()
                         .map(old -> old.host().equals(host) ? old.closed() : old)

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A host that keeps failing at a job, or that loses its output, while other hosts may keep the job healthy (SPEC O40).
+ * A host that keeps failing at a job, or whose last success has a flaw, while the job may be healthy (SPEC O40).
  *
  * <p>Internal; may change in any release.
  *
@@ -28,17 +28,29 @@ public record HostWarning(String host, String text) {
         return job.startWarning();
     }
 
-    /** @param success the job's last success, which may have run without {@code --keep-output} */
-    static List<HostWarning> of(FailedAttemptsRecord record, Optional<JobRun> success, Instant now) {
+    /**
+     * @param success the job's last success, whose caller may not have noted it in the record
+     * @param repeated a run whose host tries again, so that its failures may still pass
+     */
+    static List<HostWarning> of(
+            FailedAttemptsRecord record, Optional<JobRun> success, Optional<JobRun> repeated, Instant now) {
         List<HostWarning> warnings = new ArrayList<>();
         record.attempts().stream()
                 .filter(attempt -> attempt.isOpen() && attempt.time().isAfter(now.minus(record.keep())))
                 .filter(attempt ->
                         success.filter(run -> isRepairedBy(attempt, run)).isEmpty())
+                .filter(attempt -> repeated.filter(run ->
+                                run.key().equals(attempt.key()) && run.host().equals(attempt.host()))
+                        .isEmpty())
                 .collect(Collectors.groupingBy(FailedAttempt::host, TreeMap::new, Collectors.toList()))
                 .forEach((host, open) ->
                         describe(host, open).ifPresent(text -> warnings.add(new HostWarning(host, text))));
         return List.copyOf(warnings);
+    }
+
+    /** Returns whether the open attempts of one host cause a warning. */
+    static boolean followsFrom(List<FailedAttempt> open) {
+        return describe("", open).isPresent();
     }
 
     private static boolean isRepairedBy(FailedAttempt attempt, JobRun success) {
@@ -56,6 +68,8 @@ public record HostWarning(String host, String text) {
         return open.stream()
                 .filter(FailedAttempt::hasSucceeded)
                 .findFirst()
-                .map(lost -> "the output of the last success on " + host + " was lost: " + lost.reason());
+                .map(success -> success.hasStoppedWork()
+                        ? "the last success on " + host + " is incomplete: " + success.reason()
+                        : "the output of the last success on " + host + " was lost: " + success.reason());
     }
 }

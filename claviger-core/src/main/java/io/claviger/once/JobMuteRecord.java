@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.internal.UrlEncodedFields;
+import io.claviger.internal.text.UrlEncodedFields;
 import io.claviger.kv.Value;
 import java.time.Instant;
 import java.util.Optional;

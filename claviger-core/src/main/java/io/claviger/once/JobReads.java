@@ -5,7 +5,7 @@ import io.claviger.LockClient;
 import io.claviger.backend.ThrottledReads;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,9 @@
 package io.claviger.once;
 
-import io.claviger.internal.UrlEncodedFields;
+import io.claviger.internal.text.UrlEncodedFields;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 
 /**
  * Reads the fields that the records of jobs share. Any client can write these records, so each field has a limit here
@@ -17,6 +18,8 @@ final class JobRecordFields {
 
     /** About the year 10,900. Sums of such times do not overflow. */
     private static final long MAX_MILLIS = 1L << 48;
+
+    private static final String OFFSET = "offset_s";
 
     private JobRecordFields() {}
 
@@ -61,14 +64,21 @@ final class JobRecordFields {
                 time(fields.text("scheduled_ms")),
                 time(fields.text("next_ms")),
                 time(fields.text("due_ms")),
-                Duration.ZERO);
+                Duration.ZERO,
+                fields.optional(OFFSET)
+                        .filter(seconds -> seconds.matches("-?\\d{1,5}"))
+                        .map(Integer::parseInt)
+                        .filter(seconds -> Math.abs(seconds) <= ZoneOffset.MAX.getTotalSeconds())
+                        .map(ZoneOffset::ofTotalSeconds));
     }
 
     static UrlEncodedFields add(UrlEncodedFields fields, Occurrence occurrence) {
-        return fields.add("schedule", occurrence.schedule())
+        fields.add("schedule", occurrence.schedule())
                 .add("zone", occurrence.zone())
                 .add("scheduled_ms", occurrence.start().toEpochMilli())
                 .add("next_ms", occurrence.next().toEpochMilli())
                 .add("due_ms", occurrence.due().toEpochMilli());
+        occurrence.offset().ifPresent(offset -> fields.add(OFFSET, offset.getTotalSeconds()));
+        return fields;
     }
 }

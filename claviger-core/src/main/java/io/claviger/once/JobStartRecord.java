@@ -1,6 +1,7 @@
 package io.claviger.once;
 
-import io.claviger.internal.UrlEncodedFields;
+import io.claviger.internal.text.ClientLabel;
+import io.claviger.internal.text.UrlEncodedFields;
 import io.claviger.kv.Value;
 import java.time.Duration;
 import java.time.Instant;
@@ -8,13 +9,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The record of a start with information that the job's runs lack (SPEC O19). Only the check of jobs uses it.
+ * The record of a start with information that the job's runs lack (SPEC O19).
  *
  * @param time the start, by the clock of its host
  * @param declared whether the host has only announced the schedule, so that no run of this occurrence is expected
  * @param error why the job could not start
  * @param status the exit status of a command that could not start
  * @param idle the starts of this occurrence that were far from their schedule, and did nothing
+ * @param shared whether the run of a host with another period or zone has counted for this occurrence
  */
 record JobStartRecord(
         Occurrence occurrence,
@@ -23,8 +25,21 @@ record JobStartRecord(
         boolean declared,
         Optional<String> error,
         OptionalInt status,
-        Optional<JobStatus.IdleStarts> idle) {
+        Optional<JobStatus.IdleStarts> idle,
+        boolean shared) {
     private static final int FORMAT = 1;
+
+    /** Returns a start of this host that has not failed. */
+    static JobStartRecord begun(Occurrence own, Instant time, Optional<JobStatus.IdleStarts> idle) {
+        return new JobStartRecord(
+                own, ClientLabel.host(), time, false, Optional.empty(), OptionalInt.empty(), idle, false);
+    }
+
+    /** Returns the record with which this host announces its schedule. */
+    static JobStartRecord declaration(Occurrence own, Instant time, boolean shared) {
+        return new JobStartRecord(
+                own, ClientLabel.host(), time, true, Optional.empty(), OptionalInt.empty(), Optional.empty(), shared);
+    }
 
     /** Returns empty if the value is damaged or has a newer format. */
     static Optional<JobStartRecord> of(Value value) {
@@ -43,7 +58,8 @@ record JobStartRecord(
                             .map(count -> new JobStatus.IdleStarts(
                                     Math.max(1, Integer.parseInt(count)),
                                     JobRecordFields.text(fields, "idle_host"),
-                                    JobRecordFields.time(fields.text("idle_ms"))))));
+                                    JobRecordFields.time(fields.text("idle_ms")))),
+                    fields.all("shared").contains("true")));
         } catch (IllegalArgumentException unreadable) {
             return Optional.empty();
         }
@@ -57,6 +73,9 @@ record JobStartRecord(
                 .add("started_ms", time.toEpochMilli());
         if (declared) {
             fields.add("declared", true);
+        }
+        if (shared) {
+            fields.add("shared", true);
         }
         error.ifPresent(text -> fields.add("error", JobRecordFields.truncate(text, JobRecordFields.MAX_TEXT_LENGTH)));
         status.ifPresent(number -> fields.add("status", number));

@@ -1,10 +1,12 @@
 package io.claviger.once;
 
+import static io.claviger.internal.text.DurationMath.times;
+
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.internal.ClientLabel;
-import io.claviger.internal.Durations;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.ClientLabel;
+import io.claviger.internal.text.Durations;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -17,9 +19,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /**
  * Records one start of a job, so that the check also knows the starts that leave no run (SPEC O19). It also explains
@@ -99,33 +101,43 @@ public final class JobStartRecorder {
                         false,
                         Optional.of(why),
                         OptionalInt.of(status),
-                        Optional.empty())));
+                        Optional.empty(),
+                        false)));
     }
 
     /** Announces the schedule instead of a start, unless the check expects it already. The next time is then due. */
     public CompletableFuture<Void> declared() {
         return writeIfPeriodic(
                 true,
-                own -> readSummaryAndStarts(key -> JobReads.getAsync(client, key))
-                        .thenCompose(job -> {
-                            boolean expected = job.isKnown()
-                                    && job.status()
-                                            .occurrence()
-                                            .filter(known -> !own.contradicts(known))
-                                            .isPresent();
-                            return expected
-                                    ? CompletableFuture.completedFuture(null)
-                                    : replace(record(own, true, Optional.empty()))
-                                            .thenRun(() -> {});
-                        }));
+                own -> readSummaryAndStarts()
+                        .thenCompose(job -> isExpected(job, own)
+                                ? CompletableFuture.completedFuture(null)
+                                : replace(JobStartRecord.declaration(own, time, false))
+                                        .thenRun(() -> {})));
     }
 
-    private CompletableFuture<JobStatusEvaluator> readSummaryAndStarts(
-            Function<String, CompletableFuture<Optional<Entry>>> get) {
+    /** A schedule that shares the runs of a period must keep its announcement; see {@link RunChooser}. */
+    private static boolean isExpected(JobStatusEvaluator job, Occurrence own) {
+        boolean isAnnounced = own.hasCronSchedule()
+                && job.lastStart()
+                        .filter(JobStartRecord::declared)
+                        .map(JobStartRecord::occurrence)
+                        .filter(known ->
+                                !own.contradicts(known) && !known.next().isBefore(own.start()))
+                        .isPresent();
+        return isAnnounced
+                || (job.isKnown()
+                        && job.status()
+                                .occurrence()
+                                .filter(known -> !own.contradicts(known))
+                                .isPresent());
+    }
+
+    private CompletableFuture<JobStatusEvaluator> readSummaryAndStarts() {
         List<CompletableFuture<Optional<Entry>>> reads = List.of(
-                get.apply(JobAndPoolNames.onceSummary(name)),
-                get.apply(JobAndPoolNames.onceStart(name)),
-                get.apply(JobAndPoolNames.onceStartNote(name)));
+                JobReads.getAsync(client, JobAndPoolNames.onceSummary(name)),
+                JobReads.getAsync(client, JobAndPoolNames.onceStart(name)),
+                JobReads.getAsync(client, JobAndPoolNames.onceStartNote(name)));
         return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
                 .thenApply(all -> {
                     JobStatusEvaluator job = new JobStatusEvaluator(name, time, false);
@@ -135,49 +147,52 @@ public final class JobStartRecorder {
     }
 
     /**
-     * Warns if an extra run takes the key of the coming run, although an earlier one has failed (O23). Call it under the
-     * job's lock, before the attempt is recorded.
-     *
-     * @param advice returns the way to repeat the run with a key
+     * Finds a success with another scheduled time and the same next one (O46). After a misfire, Quartz reports the current
+     * time as the planned one, so a caller that names an old time makes up a run on purpose. Call it under the job's lock.
      */
-    CompletableFuture<Void> checkExtraRun(UnaryOperator<String> advice) {
-        Optional<Occurrence> coming =
-                occurrence.filter(own -> !own.isScheduled() || own.start().isAfter(time));
-        if (!settings.extraRun() || coming.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
+    CompletableFuture<Optional<JobRun>> findSuccessOfSameGap() {
+        Optional<Occurrence> recent = occurrence.filter(own -> own.schedule().isEmpty()
+                && Duration.between(own.start(), time).abs().compareTo(Occurrence.MAX_DELAY) <= 0);
+        if (recent.isEmpty() || settings.extraRun()) {
+            return CompletableFuture.completedFuture(Optional.empty());
         }
+        AtomicReference<Optional<JobRun>> found = new AtomicReference<>(Optional.empty());
         return inOrder(
-                false,
-                () -> readSummaryAndStarts(client.keyValues()::getAsync)
-                        .thenCompose(job -> Optional.of(job)
-                                .filter(JobStatusEvaluator::isKnown)
-                                .map(JobStatusEvaluator::status)
-                                .filter(status -> status.failure().isPresent()
-                                        || job.unfinished().isPresent())
-                                .flatMap(JobStatus::occurrence)
-                                .filter(failed ->
-                                        failed.start().isBefore(coming.get().start()))
-                                .map(failed -> warnUnlessMadeUp(failed.key(), advice))
-                                .orElseGet(() -> CompletableFuture.completedFuture(null))));
+                        false,
+                        () -> client.keyValues()
+                                .getAsync(JobAndPoolNames.onceSummary(name))
+                                .thenCompose(summary -> summary.flatMap(entry -> otherKeyOfGap(entry, recent.get()))
+                                        // The summary has no result, and may be older than the runs.
+                                        .map(key -> readSuccess(runKey)
+                                                .thenAcceptBoth(
+                                                        readSuccess(key),
+                                                        (own, other) ->
+                                                                found.set(own.isPresent() ? Optional.empty() : other)))
+                                        .orElseGet(() -> CompletableFuture.completedFuture(null))))
+                .thenApply(read -> found.get());
     }
 
-    /** The summary does not know the runs whose callers have named their keys. */
-    private CompletableFuture<Void> warnUnlessMadeUp(String failedKey, UnaryOperator<String> advice) {
-        return readRun(failedKey).thenAcceptBoth(readRun(runKey), (earlier, own) -> {
-            if (own.isEmpty()
-                    && earlier.filter(run -> run.state() == JobRun.State.SUCCEEDED)
-                            .isEmpty()) {
-                settings.warn("this extra run of '" + name + "' does not repeat the failed run '" + failedKey
-                        + "'. It uses up the run '" + runKey
-                        + "', which the scheduler's start will skip if this one succeeds. " + advice.apply(failedKey));
-            }
-        });
+    private Optional<String> otherKeyOfGap(Entry summary, Occurrence own) {
+        JobStatusEvaluator job = new JobStatusEvaluator(name, time, false);
+        job.add(summary);
+        return job.lastSuccess()
+                .flatMap(JobRunRecord::occurrence)
+                .filter(other -> other.isScheduled() && other.next().equals(own.next()))
+                .map(Occurrence::key)
+                .filter(key -> !key.equals(runKey));
     }
 
-    private CompletableFuture<Optional<JobRun>> readRun(String key) {
+    /** Explains why this start skips its run for the result of {@link #findSuccessOfSameGap}. */
+    String whySameGap(JobRun success) {
+        return Once.describe(name, success.key()) + " has succeeded on " + success.host() + ". This start for " + runKey
+                + " has the same next time, so it counts as that run, as after a misfire of Quartz."
+                + " For a run of its own, pass it to once(name, key), or add again()";
+    }
+
+    private CompletableFuture<Optional<JobRun>> readSuccess(String key) {
         return client.keyValues()
                 .getAsync(JobAndPoolNames.onceRecord(name, key))
-                .thenApply(record -> record.flatMap(JobRun::of));
+                .thenApply(record -> record.flatMap(JobRun::of).filter(run -> run.state() == JobRun.State.SUCCEEDED));
     }
 
     /**
@@ -186,7 +201,7 @@ public final class JobStartRecorder {
      */
     boolean isOffSchedule(JobRun success) {
         return occurrence
-                .filter(own -> own.isScheduled() && !own.schedule().isEmpty())
+                .filter(Occurrence::hasCronSchedule)
                 .filter(own -> time.isAfter(own.start().plus(own.tolerance())))
                 .filter(own ->
                         time.isAfter(success.started().plus(success.duration().orElse(Duration.ZERO))))
@@ -206,7 +221,7 @@ public final class JobStartRecorder {
                         .orElse(0);
                 JobStatus.IdleStarts idle = new JobStatus.IdleStarts(before + 1, ClientLabel.host(), time);
                 return guarded.putAsync(
-                        key, record(own, false, Optional.of(idle)).encoded(), retention(own));
+                        key, JobStartRecord.begun(own, time, Optional.of(idle)).encoded(), retention(own));
             });
         });
     }
@@ -224,7 +239,7 @@ public final class JobStartRecorder {
         Occurrence own = occurrence.orElseThrow();
         Duration early = Duration.ofSeconds(Duration.between(time, own.next()).toSeconds());
         boolean isNearlyNext = early.compareTo(EARLY_START_WINDOW) <= 0
-                && Duration.between(own.start(), time).compareTo(EARLY_START_WINDOW.multipliedBy(2)) > 0;
+                && Duration.between(own.start(), time).compareTo(times(EARLY_START_WINDOW, 2)) > 0;
         return reason + ". Its next time by " + own.describe() + " is " + utc(own.next())
                 + (isNearlyNext
                         ? ", in " + Durations.format(early) + ": if this clock is behind, correct it or set a tolerance"
@@ -258,7 +273,7 @@ public final class JobStartRecorder {
 
     private CompletableFuture<?> putFirst(KeyValueStore store, String key, Occurrence own) {
         return store.atomicPutAsync(
-                key, record(own, false, Optional.empty()).encoded(), KeyValueStore.ABSENT, retention(own));
+                key, JobStartRecord.begun(own, time, Optional.empty()).encoded(), KeyValueStore.ABSENT, retention(own));
     }
 
     private CompletableFuture<?> replace(JobStartRecord start) {
@@ -268,10 +283,6 @@ public final class JobStartRecorder {
                 name,
                 store -> store.putAsync(JobAndPoolNames.onceStart(name), start.encoded(), retention),
                 store -> store.putAsync(JobAndPoolNames.onceStartNote(name), start.encoded(), retention));
-    }
-
-    private JobStartRecord record(Occurrence own, boolean declared, Optional<JobStatus.IdleStarts> idle) {
-        return new JobStartRecord(own, ClientLabel.host(), time, declared, Optional.empty(), OptionalInt.empty(), idle);
     }
 
     private PutOptions retention(Occurrence own) {

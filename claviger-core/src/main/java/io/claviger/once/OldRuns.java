@@ -1,7 +1,7 @@
 package io.claviger.once;
 
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import java.time.Instant;

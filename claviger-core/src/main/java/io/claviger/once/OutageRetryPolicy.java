@@ -1,10 +1,12 @@
 package io.claviger.once;
 
+import static io.claviger.internal.text.DurationMath.part;
+
 import io.claviger.IndeterminateException;
 import io.claviger.LeaseLostException;
 import io.claviger.NotHoldingException;
 import io.claviger.UnavailableException;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -60,7 +62,7 @@ public final class OutageRetryPolicy {
         }
         lastFailure = elapsed;
         Duration lasted = elapsed.minus(outageStart);
-        Duration backoff = Occurrence.min(MAX_BACKOFF, Occurrence.max(MIN_BACKOFF, lasted.dividedBy(10)));
+        Duration backoff = Occurrence.min(MAX_BACKOFF, Occurrence.max(MIN_BACKOFF, part(lasted, 10)));
         Duration end = untilNext
                 .map(next -> Occurrence.min(next, outageStart.plus(MAX_OUTAGE)))
                 .orElse(outageStart.plus(MAX_OUTAGE));

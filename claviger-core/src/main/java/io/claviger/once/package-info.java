@@ -19,7 +19,7 @@
  *     <td>{@code JobStatusEvaluator}</td></tr>
  * <tr><td>{@code .item/check/} and four spaces</td><td>a command that could not start with a key of the caller</td>
  *     <td>{@code JobStartRecorder}</td><td>{@code JobStatusEvaluator}, {@code OldRuns}</td></tr>
- * <tr><td>five spaces</td><td>the failed attempts of {@code claviger run --keep-output}</td>
+ * <tr><td>five spaces</td><td>the failed attempts of {@code claviger run}</td>
  *     <td>{@code FailedAttemptStore}</td><td>{@code FailedAttemptStore}, {@code JobStatusEvaluator}</td></tr>
  * </table>
  */

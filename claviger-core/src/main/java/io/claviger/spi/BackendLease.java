@@ -82,6 +82,16 @@ public final class BackendLease implements Lease, DelayableRelease {
         return grant;
     }
 
+    /** Returns false if the client was opened without tokens. */
+    public boolean hasToken() {
+        return token != 0;
+    }
+
+    /** Returns whether its holder has released it, closed it or handed it off, even if it was lost before. */
+    public synchronized boolean isClosed() {
+        return releasing != null;
+    }
+
     /** Returns whether the lease has not ended. Unlike {@link #isValid()}, this does not check the clock. */
     public synchronized boolean isHeld() {
         return state == LeaseState.HELD;

@@ -1,6 +1,6 @@
 package io.claviger.tls;
 
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import java.nio.file.Path;
 
 /**

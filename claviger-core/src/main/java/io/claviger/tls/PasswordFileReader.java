@@ -1,6 +1,6 @@
 package io.claviger.tls;
 
-import io.claviger.internal.PasswordParser;
+import io.claviger.internal.text.PasswordParser;
 import java.nio.file.Path;
 
 /** Reads the file of the option {@code password-file} in a URL. */

@@ -1,7 +1,7 @@
 package io.claviger.watch;
 
 import io.claviger.Watch;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.spi.WatchRequest;
 import java.lang.System.Logger.Level;
 

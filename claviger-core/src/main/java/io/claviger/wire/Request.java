@@ -131,6 +131,12 @@ public sealed interface Request {
     record ListLocks(long sequence, String prefix, String after, int limit, int maxWaiters) implements AdminQuery {}
 
     /**
+     * Like {@link ListLocks}, but only for the names that have waiters. It needs
+     * {@link NativeProtocol#LEVEL_WITH_CONTENDED_LOCKS}.
+     */
+    record ListContendedLocks(long sequence, String after, int limit) implements AdminQuery {}
+
+    /**
      * Reads the state of one name. The server responds with {@link Response.Locks}, which is empty if the name is not
      * in use.
      */

@@ -182,7 +182,7 @@ public sealed interface Response {
      * @param durability how the locks are stored; {@code volatile} if they are lost in a crash
      * @param lastIndex the number of the newest command
      * @param lastToken the newest token
-     * @param full the {@linkplain ResourceShortage#word() words} of the resources that are full; older servers send none
+     * @param full the {@linkplain ResourceShortage#word() words} of the resources that are full
      */
     record ServerState(
             String version,
@@ -211,7 +211,7 @@ public sealed interface Response {
      *
      * @param address its address for the other nodes
      * @param state what it does, for display
-     * @param version its version of Claviger; empty if that is unknown. Older servers send none
+     * @param version its version of Claviger; empty if that is unknown
      * @param commit the commit of its build; empty if that is unknown
      * @param differs whether a comparison has found that its state differs from that of the majority
      * @param lag how many of the leader's entries it lacks, or {@link #UNKNOWN_LAG}

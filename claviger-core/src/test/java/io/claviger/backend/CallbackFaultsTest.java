@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockChange;
 import io.claviger.LockClient;
-import io.claviger.local.SystemTimeSource;
 import io.claviger.spi.ChangeFeed;
+import io.claviger.spi.SystemTimeSource;
 import io.claviger.spi.WatchRequest;
 import io.claviger.watch.PollingChangeFeed;
 import java.util.concurrent.CompletableFuture;

@@ -10,6 +10,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ChangeLogTest {
     private static final WatchSelection RECORDS = new WatchSelection(false, "", true);
@@ -287,5 +289,56 @@ class ChangeLogTest {
         assertThat(List.of(RECORDS, new WatchSelection(true, text, false))).allMatch(WatchSelection::isValid);
         assertThat(List.of(new WatchSelection(true, "", false), new WatchSelection(false, text, false)))
                 .noneMatch(WatchSelection::isValid);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "collected, RELEASED false/granted",
+        "listed, RELEASED false/HANDED_OFF false/granted",
+        "replayed, RELEASED false/granted/HANDED_OFF false/granted",
+        "deposed, RELEASED false/HANDED_OFF false/granted",
+        "expired, RELEASED false/granted/LEASE_EXPIRED true"
+    })
+    void W1_aReservationAndItsAdopterAreOneGrant(String fate, String expected) {
+        List<Long> waits = new ArrayList<>();
+        bench.machine().observe(new EngineObserver() {
+            @Override
+            public void granted(long waitedNanos) {
+                waits.add(waitedNanos);
+            }
+
+            @Override
+            public void ended(EndedGrant grant) {}
+
+            @Override
+            public void sessionExpired(String label, int claims) {}
+        });
+        bench.acquire(1, "lock", 1);
+        long minute = Duration.ofMinutes(1).toNanos();
+        bench.apply(new Command.OpenSession(3, SessionKind.TIMED, minute, AuxiliarySessionMarker.secret(3, 1), ""));
+        bench.acquire(3, "lock", 3, 1, 1, Duration.ofSeconds(1), Command.Waiting.QUEUE);
+        long start = now();
+        assertThat(after(LOCKS, start).changes()).isEmpty();
+        if (fate.equals("replayed")) {
+            bench.machine().closeCursors();
+        }
+        bench.release(1, 1);
+        if (fate.equals("deposed")) {
+            bench.machine().closeCursors();
+        } else if (fate.equals("listed")) {
+            assertThat(after(LOCKS, 0).changes()).as("the lock is taken").hasSize(1);
+        }
+        if (fate.equals("expired")) {
+            bench.advance(Duration.ofSeconds(2));
+            bench.tick();
+        } else {
+            OwnerKey ticket = EngineTestBench.key(4);
+            bench.apply(new Command.HandOff(Origin.unnumbered(3), EngineTestBench.key(3), ticket, minute));
+            bench.apply(new Command.Adopt(FIRST, ticket, EngineTestBench.key(5), 0, Command.Renewing.BY_KEY, ""));
+        }
+        assertThat(after(LOCKS, start).changes())
+                .map(change -> change instanceof WatchedChange.Ended end ? end.cause() + " " + end.free() : "granted")
+                .containsExactly(expected.split("/", -1));
+        assertThat(waits).hasSize(2);
     }
 }

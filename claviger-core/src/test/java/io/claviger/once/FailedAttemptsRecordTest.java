@@ -36,7 +36,7 @@ class FailedAttemptsRecordTest {
     }
 
     private static List<String> warnings(FailedAttemptsRecord record) {
-        return HostWarning.of(record, Optional.empty(), NOW).stream()
+        return HostWarning.of(record, Optional.empty(), Optional.empty(), NOW).stream()
                 .map(HostWarning::text)
                 .toList();
     }
@@ -80,7 +80,7 @@ class FailedAttemptsRecordTest {
             }
             assertThat(record.attempts().get(0).number()).isEqualTo(12);
             assertThat(record.attempts().get(0).output().text())
-                    .startsWith(unit)
+                    .startsWith("(earlier output was cut)\n" + unit)
                     .endsWith("end")
                     .hasSizeBetween(100, 4_096);
         }
@@ -150,8 +150,9 @@ class FailedAttemptsRecordTest {
                 .isEmpty();
 
         JobRun withoutTheOption = run(JobRun.State.SUCCEEDED, "web1", NOW.plusSeconds(1));
-        assertThat(HostWarning.of(twice, Optional.of(withoutTheOption), NOW)).isEmpty();
-        assertThat(HostWarning.of(twice, Optional.empty(), NOW.plus(PERIODIC_KEEP)))
+        assertThat(HostWarning.of(twice, Optional.of(withoutTheOption), Optional.empty(), NOW))
+                .isEmpty();
+        assertThat(HostWarning.of(twice, Optional.empty(), Optional.empty(), NOW.plus(PERIODIC_KEEP)))
                 .isEmpty();
     }
 
@@ -163,5 +164,57 @@ class FailedAttemptsRecordTest {
         assertThat(warnings(record))
                 .containsExactly("the output of the last success on web1 was lost: No space left on device");
         assertThat(warnings(record.afterSuccessOn("web1"))).isEmpty();
+    }
+
+    private static FailedAttemptsRecord afterRuns(FailedAttemptsRecord record, String... keys) {
+        FailedAttemptsRecord next = record;
+        for (String key : keys) {
+            next = FailedAttemptsRecord.of(next.afterSuccess("web2", key, true).encoded())
+                    .orElseThrow();
+        }
+        return next;
+    }
+
+    @Test
+    void O40_aWarningLapsesAfterThreeRunsWithoutItsHost() {
+        FailedAttemptsRecord twice = EMPTY.with(failure("web1", 1)).with(failure("web1", 2));
+        // The host has taken part in the run with the key k.
+        FailedAttemptsRecord almost = afterRuns(twice, "k", "a", "b");
+        assertThat(almost.encoded().asText()).contains("&0.open=true&0.runs_since=2&");
+        assertThat(warnings(almost)).hasSize(1);
+        assertThat(warnings(afterRuns(almost, "c"))).isEmpty();
+
+        FailedAttemptsRecord failedAgain = almost.with(failure("web1", 3));
+        assertThat(warnings(afterRuns(failedAgain, "c", "d"))).hasSize(1);
+        assertThat(warnings(afterRuns(failedAgain, "c", "d", "e"))).isEmpty();
+    }
+
+    @Test
+    void O40_aSingleFailureDoesNotLapse() {
+        FailedAttemptsRecord once = EMPTY.with(failure("web1", 1));
+        assertThat(afterRuns(once, "a", "b", "c")).isEqualTo(once);
+    }
+
+    @Test
+    void O40_theSuccessOfAKeyEndsTheWarningOfAHostThatHasFailedOnlyAtThatKey() {
+        FailedAttemptsRecord once = new FailedAttemptsRecord(List.of(), KEYED_KEEP).with(failure("pod1", 1));
+        assertThat(once.afterSuccess("pod2", "k", false)).isEqualTo(once);
+        FailedAttemptsRecord twice = once.with(failure("pod1", 2));
+        assertThat(warnings(twice.afterSuccess("pod2", "k", false))).isEmpty();
+        assertThat(warnings(twice.afterSuccess("pod2", "other", false))).hasSize(1);
+
+        FailedAttempt nextKey = new FailedAttempt("next", 1, "pod1", NOW, OptionalInt.of(1), "", Output.NONE, true);
+        assertThat(warnings(once.with(nextKey).afterSuccess("pod2", "next", false)))
+                .hasSize(1);
+        FailedAttemptsRecord periodic = EMPTY.with(failure("web1", 1)).with(failure("web1", 2));
+        assertThat(warnings(periodic.afterSuccess("web2", "k", false))).hasSize(1);
+    }
+
+    @Test
+    void O40_stoppedWorkHasItsOwnWords() {
+        String reason = "its work in the background was stopped by --at-most";
+        FailedAttempt inPart = attempt("web1", 1, 0, reason, "");
+        assertThat(inPart.ended()).isEqualTo("succeeded in part");
+        assertThat(warnings(EMPTY.with(inPart))).containsExactly("the last success on web1 is incomplete: " + reason);
     }
 }

@@ -68,7 +68,8 @@ class FramesTest {
             new Request.ReadDetached(12, KEY),
             new Request.RenewDetached(13, KEY, 1),
             new Request.ReleaseDetached(14, KEY, true),
-            new Request.ManageNodes(9, "b", "h:1"));
+            new Request.ManageNodes(9, "b", "h:1"),
+            new Request.ListContendedLocks(4, "a", 1_000));
 
     private static final List<Response> RESPONSES = List.of(
             new Response.Opened(1, -7, KEY),

@@ -3,7 +3,7 @@ package io.claviger.wire;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.internal.ClientLabel;
+import io.claviger.internal.text.ClientLabel;
 import io.claviger.wire.ProtocolTexts.AddressLabel;
 import io.claviger.wire.ProtocolTexts.Durability;
 import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
@@ -54,6 +54,7 @@ class ProtocolTextsTest {
             Map.entry("LDLM client ADDRESS", ProtocolTexts.ldlmLabel("ADDRESS")),
             Map.entry("LDLM REST client at ADDRESS", ProtocolTexts.ldlmRestLabel("ADDRESS")),
             Map.entry("HTTP client at ADDRESS", ProtocolTexts.httpLabel("ADDRESS")),
+            Map.entry("client at ADDRESS", ProtocolTexts.unknownClientLabel("ADDRESS")),
             Map.entry("too many connections", ProtocolTexts.CONNECTION_LIMIT),
             Map.entry("Nothing was changed", ProtocolTexts.NOTHING_CHANGED));
 
@@ -118,14 +119,6 @@ class ProtocolTextsTest {
         assertThat(ProtocolTexts.successorIn(nodes("a cluster needs 3 nodes"))).isEmpty();
         assertThat(ManageNodes.remove(1, "lead:b").nextLeader()).contains("b");
         assertThat(ManageNodes.remove(1, "b").nextLeader()).isEmpty();
-
-        ManageNodes lead = ManageNodes.lead(1, "c");
-        assertThat(ProtocolTexts.isUnsupported(ManageNodes.cancel(1), nodes("there is no node '-'")))
-                .isTrue();
-        assertThat(ProtocolTexts.isUnsupported(lead, nodes("there is no node 'lead:c'")))
-                .isTrue();
-        assertThat(ProtocolTexts.isUnsupported(lead, nodes("there is no node 'c'. The nodes are a, b")))
-                .isFalse();
 
         assertThat(elected("members changed: removed b").title()).isEqualTo("Changed");
         assertThat(elected("leads the cluster now").title()).isEqualTo("Elected");

@@ -277,7 +277,7 @@ public final class Dynalock implements AutoCloseable {
 
     /** Deletes a record, if there is one. */
     public void delete(String key) {
-        write(key, OptionalLong.empty(), new RecordMutation.Delete());
+        write(key, OptionalLong.empty(), new RecordMutation.Delete(/* mayEndLock= */ true));
     }
 
     /**
@@ -287,7 +287,7 @@ public final class Dynalock implements AutoCloseable {
      * @throws KeyNotFoundException if there is no such record
      */
     public void atomicDelete(String key, KVPair previous) {
-        if (write(key, OptionalLong.of(previous.version()), new RecordMutation.Delete())
+        if (write(key, OptionalLong.of(previous.version()), new RecordMutation.Delete(/* mayEndLock= */ true))
                 .isEmpty()) {
             throw exists(key) ? new KeyModifiedException(key) : new KeyNotFoundException(key);
         }

@@ -13,6 +13,7 @@ import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
 import io.claviger.dynamodb.records.DynalockKeyValueBackend;
+import io.claviger.internal.holds.AcquiredLeases;
 import io.claviger.spi.BackendLease;
 import java.time.Duration;
 import java.util.Base64;
@@ -195,6 +196,8 @@ public final class DynalockLocker {
     }
 
     private CompletableFuture<Void> hold(Lease lease) {
+        // A locker belongs to no thread.
+        AcquiredLeases.forget(lease);
         settings.payload.ifPresent(payload -> writePayload(lease, payload));
         CompletableFuture<Void> ended = new CompletableFuture<>();
         lease.onLost(reason -> ended.complete(null));

@@ -6,7 +6,7 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynamoLockClaim;
 import io.claviger.dynamodb.items.SecondsConverter;
 import io.claviger.dynamodb.locks.DynamoBackend;
-import io.claviger.internal.ClientLabel;
+import io.claviger.internal.text.ClientLabel;
 import io.claviger.spi.WatchRequest;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.claviger.dynamodb;
 
 import io.claviger.dynamodb.items.LinkageErrorFormatter;
-import io.claviger.internal.RequiredModule;
+import io.claviger.internal.failure.RequiredModule;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -42,12 +42,6 @@ public final class DynamoTables implements AutoCloseable {
     /** How long to wait until a table is created or deleted: 5 min. DynamoDB usually needs some seconds. */
     public static final Duration DEFAULT_PATIENCE = Duration.ofMinutes(5);
 
-    /** The advice for a table that is restored from a backup, for messages and help texts. */
-    public static final String AFTER_A_RESTORE =
-            "A restored table repeats fencing tokens. For locks, create a new, empty"
-                    + " table instead. To keep the records of the layout dynalock, restore the table and delete the items of its"
-                    + " partition PARTITION/claviger-fence before any client uses it";
-
     /** The error codes of a table that cannot enable backups yet: it is too new, or busy with another change. */
     private static final Set<String> TRANSIENT_RECOVERY_ERRORS =
             Set.of("ContinuousBackupsUnavailableException", "TableNotFoundException", "ResourceInUseException");
@@ -168,8 +162,7 @@ public final class DynamoTables implements AutoCloseable {
     }
 
     /**
-     * Switches point-in-time recovery on. Unlike {@link #create}, it throws if that fails. Before a restore, read
-     * {@link #AFTER_A_RESTORE}.
+     * Switches point-in-time recovery on. Unlike {@link #create}, it throws if that fails.
      *
      * <p><b>Blocks</b> until DynamoDB accepts it. A new table refuses it at first.
      *

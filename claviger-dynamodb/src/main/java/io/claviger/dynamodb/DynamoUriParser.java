@@ -1,7 +1,7 @@
 package io.claviger.dynamodb;
 
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.UrlOptions;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.UrlOptions;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;

@@ -127,7 +127,12 @@ public final class Lynk {
         public Lock deserializeLockWithoutRefresh(String text) {
             return adopt(
                     text,
-                    new LockOptions(Optional.empty(), LockOptions.Renewal.MANUAL, Optional.empty(), Optional.empty()));
+                    new LockOptions(
+                            Optional.empty(),
+                            LockOptions.Renewal.MANUAL,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty()));
         }
 
         /** Adopts a lock with the receiver's choice of refresh; the sender's choice in the text is replaced. */
@@ -193,8 +198,8 @@ public final class Lynk {
          * @throws InterruptedException if the thread is interrupted: the lock is not held
          */
         public void acquire(Duration leaseDuration, Duration maxWait) throws InterruptedException {
-            LockOptions options =
-                    new LockOptions(Optional.of(leaseDuration), renewal, Optional.empty(), Optional.empty());
+            LockOptions options = new LockOptions(
+                    Optional.of(leaseDuration), renewal, Optional.empty(), Optional.empty(), Optional.empty());
             Optional<Lease> lease = client.lock(name, options).acquire(maxWait);
             hold(
                     lease.orElseThrow(() -> new LockNotGrantedException(

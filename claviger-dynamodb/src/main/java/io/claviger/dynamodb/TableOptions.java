@@ -14,8 +14,7 @@ public record TableOptions(DynamoLayout layout, boolean pointInTimeRecovery, boo
     }
 
     /**
-     * Returns a copy with point-in-time recovery: the table can be restored to any second of the last weeks. A restored
-     * table repeats fencing tokens; see {@link DynamoTables#AFTER_A_RESTORE}.
+     * Returns a copy with point-in-time recovery: the table can be restored to any second of the last weeks.
      */
     public TableOptions withPointInTimeRecovery() {
         return new TableOptions(layout, true, deletionProtection);

@@ -95,13 +95,19 @@ record TableSchema(List<String> key, String timeToLive, Map<String, String> tags
                 .collect(Collectors.joining(", "));
     }
 
-    /** Returns the warning for a global table; empty = the table has no replicas. */
+    /** Returns the warning for a global table; empty = the table has no replicas, or they are strongly consistent. */
     static Optional<String> globalTableWarning(TableDescription table) {
-        if (table.replicas().isEmpty() && table.globalTableVersion() == null) {
+        // Older versions of the SDK have no getter for this field.
+        boolean isStrong =
+                table.getValueForField("MultiRegionConsistency", String.class).equals(Optional.of("STRONG"));
+        String regions = table.replicas().stream()
+                .map(ReplicaDescription::regionName)
+                .filter(region -> !String.valueOf(table.tableArn()).contains(":dynamodb:" + region + ":"))
+                .collect(Collectors.joining(", "));
+        // The first version of global tables lists no replicas.
+        if (isStrong || (regions.isEmpty() && !"2017.11.29".equals(table.globalTableVersion()))) {
             return Optional.empty();
         }
-        String regions =
-                table.replicas().stream().map(ReplicaDescription::regionName).collect(Collectors.joining(", "));
         return Optional.of("the table '" + table.tableName() + "' is a global table"
                 + (regions.isEmpty() ? "" : " with replicas in " + regions)
                 + ". Clients in different regions can hold the same lock. Use one region for all clients");

@@ -145,12 +145,9 @@ final class TableSettingsUpdater {
         return "point-in-time recovery could not be set on '" + table + "': ";
     }
 
-    /** Warns if DynamoDB reports that the table has replicas, or comes from a backup. */
+    /** Warns if DynamoDB reports that the table has replicas. */
     void checkOrigin() {
         TableSchema.globalTableWarning(table).ifPresent(shortcomings::add);
-        if (table.restoreSummary() != null) {
-            shortcomings.add("'" + name + "' was restored from a backup. " + DynamoTables.AFTER_A_RESTORE);
-        }
     }
 
     /** Switches the protection against deletion on. */

@@ -11,7 +11,7 @@ import io.claviger.dynamodb.items.LockItemLayout;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.kv.Value;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import java.io.BufferedReader;

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
@@ -112,18 +111,6 @@ class AwsTemplatesTest {
                 ? "tags = { claviger = \"dynalock\" }"
                 : "tags = merge({ claviger = var.layout }, var.layout == \"lynk\" ? { lynk = \"lock-table\" } : {})";
         assertThat(Files.readString(file)).contains(tags);
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "cloudformation/locks.yaml",
-                "cloudformation/dynalock.yaml",
-                "terraform/locks/main.tf",
-                "terraform/dynalock/main.tf"
-            })
-    void templatesThatOfferARestore_sayWhatToDo(String file) throws IOException {
-        assertThat(Files.readString(FOLDER.resolve(file))).contains("A restored table repeats fencing tokens, so ");
     }
 
     @Test

@@ -18,7 +18,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +34,7 @@ import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.DescribeTableResponse;
 import software.amazon.awssdk.services.dynamodb.model.ReplicaDescription;
+import software.amazon.awssdk.services.dynamodb.model.Tag;
 
 /** Opens clients by their address, and checks the messages if that fails. */
 class ConnectE2eTest {
@@ -97,17 +97,35 @@ class ConnectE2eTest {
     }
 
     @Test
-    void aGlobalTableIsOpenedWithAWarning() {
+    void aTableOfLynkIsRefusedInTheLayoutNative() {
         EmulatorFixture emulator = EmulatorFixture.running();
         String table = emulator.newTable();
-        List<String> warnings = new ArrayList<>();
-        DynamoConfig.Builder config = DynamoConfig.builder(table).warnings(warnings::add);
-        config.client(emulator.client()).build().connect().close();
-        assertThat(warnings).isEmpty();
+        String arn = emulator.client()
+                .describeTable(request -> request.tableName(table))
+                .join()
+                .table()
+                .tableArn();
+        emulator.client()
+                .tagResource(request -> request.resourceArn(arn)
+                        .tags(Tag.builder().key("claviger").value("lynk").build()))
+                .join();
+        DynamoConfig.Builder config = DynamoConfig.builder(table).client(emulator.client());
+        assertThatThrownBy(config.build()::connect)
+                .isInstanceOf(RejectedException.class)
+                .hasMessageContaining("?layout=lynk");
+        config.layout(DynamoLayout.LYNK).build().connect().close();
+    }
+
+    @Test
+    void aGlobalTableNeedsItsRegionInTheAddress() {
+        EmulatorFixture emulator = EmulatorFixture.running();
+        DynamoConfig.Builder config = DynamoConfig.builder(emulator.newTable());
         ExecutionInterceptor replicas = new ExecutionInterceptor() {
             @Override
             public SdkResponse modifyResponse(Context.ModifyResponse context, ExecutionAttributes attributes) {
-                DescribeTableResponse described = (DescribeTableResponse) context.response();
+                if (!(context.response() instanceof DescribeTableResponse described)) {
+                    return context.response();
+                }
                 return described.toBuilder()
                         .table(described.table().toBuilder()
                                 .replicas(ReplicaDescription.builder()
@@ -119,9 +137,14 @@ class ConnectE2eTest {
         };
         try (DynamoDbAsyncClient global = emulator.client(
                 DynamoDbAsyncClient.builder().overrideConfiguration(all -> all.addExecutionInterceptor(replicas)))) {
-            config.client(global).build().toBuilder().build().connect().close();
+            assertThatThrownBy(config.client(global).build()::connect)
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContainingAll("global table", "us-east-2", "the same lock", "region=");
+            config.region(global.serviceClientConfiguration().region().id())
+                    .build()
+                    .connect()
+                    .close();
         }
-        assertThat(warnings).singleElement().asString().contains("global table", "us-east-2", "the same lock");
     }
 
     @Test

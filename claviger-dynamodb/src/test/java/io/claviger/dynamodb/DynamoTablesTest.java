@@ -200,26 +200,6 @@ class DynamoTablesTest {
     }
 
     @Test
-    void create_onARestoredTable_saysWhatToDo() {
-        DescribeTableResponse active = (DescribeTableResponse) table(TableStatus.ACTIVE);
-        service.answer(
-                "describeTable",
-                active.toBuilder()
-                        .table(active.table().toBuilder()
-                                .restoreSummary(restore -> restore.restoreInProgress(false))
-                                .build())
-                        .build());
-        service.answer(
-                "listTagsOfResource", ListTagsOfResourceResponse.builder().build());
-        answerTagging();
-        answerTimeToLive(TimeToLiveStatus.ENABLED, "expireAt");
-        assertThat(((TableCreation.Existed) tables().create("locks", NATIVE)).shortcomings())
-                .singleElement()
-                .asString()
-                .contains("'locks' was restored from a backup", "repeats fencing tokens", "new, empty table");
-    }
-
-    @Test
     void create_thatSomebodyElseWins_takesHisTable() {
         service.answer("describeTable", ABSENT).answer("describeTable", table(TableStatus.ACTIVE));
         service.answer("createTable", ScriptedDynamo.failure("ResourceInUseException", "exists"));

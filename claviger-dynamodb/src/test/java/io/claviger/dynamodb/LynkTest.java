@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.LockClient;
 import io.claviger.dynamodb.items.LynkItemLayout;
 import io.claviger.dynamodb.locks.InMemoryContractBackend;
+import io.claviger.internal.holds.AcquiredLeases;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,9 @@ class LynkTest {
     void lockIsAcquiredRefreshedAndReleased() throws InterruptedException {
         Lynk.Lock lock = session.createLock("x");
         lock.acquire();
+        assertThat(AcquiredLeases.get())
+                .as("a fence needs a token")
+                .noneMatch(lease -> lease.name().equals("x"));
         lock.refresh();
         Lynk.Lock rival = other.createLock("x");
         assertThatThrownBy(() -> rival.acquire(LEASE, Duration.ZERO))

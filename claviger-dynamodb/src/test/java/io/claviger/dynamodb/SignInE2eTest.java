@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A start without credentials says whether a retry may succeed. It runs without the SDK's blocking HTTP clients, as the program does. */
 @Tag("full")
+@Tag("release")
 class SignInE2eTest {
     private static final String WEB_IDENTITY = "role_arn=r\nweb_identity_token_file=HOME/token";
     private static final String SESSION = "sso_account_id=1\nsso_role_name=r\nsso_session=s\n"

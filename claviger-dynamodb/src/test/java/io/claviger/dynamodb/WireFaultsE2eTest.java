@@ -4,6 +4,7 @@ import static io.claviger.dynamodb.FaultyEmulatorTable.UPDATE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.Holder;
 import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -192,7 +193,6 @@ class WireFaultsE2eTest {
         }
 
         private Lease acquire(LockClient client) throws InterruptedException {
-            long before = newest;
             long start = System.nanoTime();
             foretell(wire.acquires());
             Lease lease = client.lock(NAME, LockOptions.manualLease(length))
@@ -204,11 +204,10 @@ class WireFaultsE2eTest {
             settle();
             lease.checkpoint();
             numbered(lease);
-            // On a slow machine the client may have given the first call up. Then its token is unused, and there is a
-            // gap.
-            if (wire.faults.incidents().get(0).body.contains(lease.key())) {
-                assertThat(newest).as("one grant, one number").isEqualTo(before + 1);
-            }
+            assertThat(client.holders(NAME))
+                    .as("one grant, one number")
+                    .extracting(Holder::token)
+                    .containsExactly(lease.token());
             lease.renew();
             if (wire.layout != DynamoLayout.NATIVE) {
                 drawUnderTheFault(client);

@@ -45,8 +45,12 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
  * {@link ConditionalCheckFailedException}, whose cause is a {@link NotHoldingException}. The locks are those of
  * {@link Fence#current()}.
  *
- * <p><b>Limits.</b> The guard protects items that the later holder has written, not those that it has only read. A
- * deleted item forgets its token, so mark it as deleted instead. Under a lock, batches, transactions, PartiQL and the
+ * <p>A delete removes the tokens of an item, and a put removes those of other locks. So once a lease has ended, its holder
+ * can write only items that still have a token of that lock.
+ *
+ * <p><b>Limits.</b> The guard protects items that the later holder has written, not those that it has only read. A write
+ * that was already on its way when its lease ended, or whose token came through {@link FenceFilter}, can bring a deleted
+ * item back. If that matters, mark the item as deleted instead. Under a lock, batches, transactions, PartiQL and the
  * legacy parameters {@code Expected} and {@code AttributeUpdates} are refused with an
  * {@link UnsupportedOperationException}, because they cannot be guarded this way.
  *
@@ -55,6 +59,7 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
  */
 public final class DynamoFence implements ExecutionInterceptor {
     private static final ExecutionAttribute<List<Fence>> FENCES = new ExecutionAttribute<>("claviger-fences");
+    private static final ExecutionAttribute<List<Fence>> ENDED = new ExecutionAttribute<>("claviger-ended-fences");
 
     /** Matches the keyword, not a placeholder such as {@code #set}. An attribute with this name needs a placeholder. */
     private static final Pattern SET = Pattern.compile("(?i)(?<![#:\\w.])SET\\b\\s*");
@@ -78,6 +83,7 @@ public final class DynamoFence implements ExecutionInterceptor {
             return request;
         }
         attributes.putAttribute(FENCES, fences);
+        attributes.putAttribute(ENDED, fences.stream().filter(Fence::hasEnded).toList());
         if (request instanceof PutItemRequest put) {
             return fenced(put, fences);
         }
@@ -188,7 +194,12 @@ public final class DynamoFence implements ExecutionInterceptor {
             all.add(isInParentheses(own.strip()) ? own : "(" + own + ")");
         }
         for (int i = 0; i < fences.size(); i++) {
-            all.add("(attribute_not_exists(#" + prefix + i + ") OR #" + prefix + i + " <= :" + prefix + i + ")");
+            String notGreater = "#" + prefix + i + " <= :" + prefix + i;
+            // A later holder may have removed the token, with a delete or with a put under another lock.
+            all.add(
+                    fences.get(i).hasEnded()
+                            ? notGreater
+                            : "(attribute_not_exists(#" + prefix + i + ") OR " + notGreater + ")");
         }
         return withinLimit(all.toString(), fences);
     }
@@ -269,7 +280,17 @@ public final class DynamoFence implements ExecutionInterceptor {
                             .build();
                 }
                 if (Long.parseLong(newest.n()) > fence.token().value()) {
-                    return outdated(refused, fence, new FencingToken(Long.parseLong(newest.n())), context.request());
+                    String why = fence.outdated(new FencingToken(Long.parseLong(newest.n())));
+                    return notHolding(refused, fence, why, context.request());
+                }
+            }
+        }
+        if (fences != null && context.exception() instanceof ConditionalCheckFailedException refused) {
+            for (Fence fence : attributes.getAttribute(ENDED)) {
+                if (!refused.item().containsKey(attribute(fence))) {
+                    String why = "refused: the lease of " + fence + " has ended, and a later holder may have deleted or"
+                            + " replaced the item since. Acquire the lock again to repeat the work";
+                    return notHolding(refused, fence, why, context.request());
                 }
             }
         }
@@ -293,11 +314,11 @@ public final class DynamoFence implements ExecutionInterceptor {
                 && DynamoWriteErrorKind.of(failed) == DynamoWriteErrorKind.INVALID_WITH_FENCE;
     }
 
-    private static Throwable outdated(
-            ConditionalCheckFailedException refused, Fence fence, FencingToken newest, SdkRequest request) {
+    private static Throwable notHolding(
+            ConditionalCheckFailedException refused, Fence fence, String message, SdkRequest request) {
         String table = request.getValueForField("TableName", String.class).orElse("the item");
         return refused.toBuilder()
-                .message(fence.outdated(newest))
+                .message(message)
                 .cause(new NotHoldingException(table, fence.name(), "the grant with token " + fence.token()))
                 .build();
     }

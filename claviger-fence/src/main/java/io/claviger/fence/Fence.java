@@ -4,6 +4,7 @@ import io.claviger.CurrentLeases;
 import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.fence.internal.FenceBypass;
+import io.claviger.internal.holds.AcquiredLeases;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -25,18 +26,26 @@ public record Fence(String name, FencingToken token) {
     private static final ThreadLocal<List<Fence>> RECEIVED = ThreadLocal.withInitial(List::of);
 
     /**
-     * Returns the fences under which the current thread writes: those of the HTTP request that it serves, and those of
-     * its {@link CurrentLeases}. Leases that are not exclusive are left out, because several holders may write then.
+     * Returns the fences under which the current thread writes: those of the HTTP request that it serves, of its
+     * {@link CurrentLeases}, and of the leases that it has acquired with a blocking call and not closed. Leases that are not exclusive are left out, because several holders may write then.
      */
     public static List<Fence> current() {
         if (FenceBypass.isActive()) {
             return List.of();
         }
-        return Stream.concat(
-                        RECEIVED.get().stream(),
-                        CurrentLeases.get().stream().filter(Lease::isExclusive).map(Fence::of))
+        return Stream.concat(RECEIVED.get().stream(), leases().map(Fence::of))
                 .distinct()
                 .toList();
+    }
+
+    /** Returns whether this thread has this fence from a lease that has ended. */
+    boolean hasEnded() {
+        return leases().anyMatch(lease -> of(lease).equals(this) && !lease.isValid());
+    }
+
+    private static Stream<Lease> leases() {
+        return Stream.concat(AcquiredLeases.get().stream(), CurrentLeases.get().stream())
+                .filter(Lease::isExclusive);
     }
 
     private static Fence of(Lease lease) {

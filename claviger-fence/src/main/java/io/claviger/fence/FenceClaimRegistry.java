@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /** The open claims and the committed tokens of all connections of a fenced data source. Thread-safe. */
@@ -25,7 +24,6 @@ final class FenceClaimRegistry {
     private final Set<RowClaim> open = ConcurrentHashMap.newKeySet();
     private final Set<CommittedToken> committed = new LinkedHashSet<>();
     private final Map<CommittedToken, Boolean> severalWriters = new ConcurrentHashMap<>();
-    private final AtomicBoolean innerCommitSeen = new AtomicBoolean();
 
     void add(RowClaim claim) {
         open.add(claim);
@@ -70,11 +68,6 @@ final class FenceClaimRegistry {
         boolean result = query.getAsBoolean();
         severalWriters.put(holder, result);
         return result;
-    }
-
-    /** Records that an inner transaction commits on such a cluster, and returns whether it is the first one. */
-    boolean recordInnerCommit() {
-        return !innerCommitSeen.getAndSet(true);
     }
 
     synchronized boolean isCommitted(String database, Fence fence) {

@@ -1,7 +1,7 @@
 package io.claviger.fence;
 
 import io.claviger.NotHoldingException;
-import io.claviger.internal.RequiredModule;
+import io.claviger.internal.failure.RequiredModule;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;

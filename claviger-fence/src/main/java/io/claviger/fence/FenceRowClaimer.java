@@ -3,6 +3,7 @@ package io.claviger.fence;
 import io.claviger.fence.FenceClaimRegistry.RowClaim;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLNonTransientException;
 import java.sql.SQLTransactionRollbackException;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -53,6 +54,9 @@ final class FenceRowClaimer {
 
     /** The fences under which an inner transaction has committed, although their tokens are not committed. */
     private final Set<Fence> uncommittedTokens = new LinkedHashSet<>();
+
+    /** The fences whose new token this transaction has written to the row of their gate, which it thus keeps locked. */
+    private final Set<Fence> lockedGateRows = new LinkedHashSet<>();
 
     /** The error that all work and commits get until the caller ends the transaction. */
     private @Nullable SQLException failure;
@@ -111,6 +115,7 @@ final class FenceRowClaimer {
         settled.clear();
         refusedByServer.clear();
         successors.clear();
+        lockedGateRows.clear();
         failure = null;
     }
 
@@ -152,8 +157,8 @@ final class FenceRowClaimer {
 
     private void secure(RowClaim borrowedClaim, int timeoutSeconds) throws SQLException {
         Fence fence = borrowedClaim.fence();
-        if (hasSeveralWriters(borrowedClaim.database(), fence) && claims.recordInnerCommit()) {
-            InnerCommitGate.warnOfOtherWriters(fence);
+        if (hasSeveralWriters(borrowedClaim.database(), fence) && !connection.isReadOnly()) {
+            enterOnCluster(borrowedClaim, timeoutSeconds);
         }
         Optional<FenceTable.RowLock> entered = gate.enter(borrowedClaim.lock(), fence, timeoutSeconds);
         if (entered.isEmpty() || !isStillHeld(borrowedClaim, timeoutSeconds)) {
@@ -174,6 +179,16 @@ final class FenceRowClaimer {
             claims.add(own);
             settled.put(fence, Optional.of(own));
         }
+    }
+
+    private void enterOnCluster(RowClaim borrowedClaim, int timeoutSeconds) throws SQLException {
+        Fence fence = borrowedClaim.fence();
+        if (borrowedClaim.owner().lockedGateRows.contains(fence)) {
+            throw new SQLNonTransientException("refused: the outer transaction has begun before " + fence
+                    + ", so on a cluster whose nodes all accept writes, it cannot guard this inner one."
+                    + " Take the lock before you begin the outer transaction");
+        }
+        FenceTable.changeGateRow(connection, borrowedClaim.lock().table(), fence, timeoutSeconds);
     }
 
     boolean hasUncommittedTokens() {
@@ -197,6 +212,12 @@ final class FenceRowClaimer {
         }
     }
 
+    /** Returns whether the token of one of these fences is not known to be committed. */
+    boolean lacksToken(List<Fence> fences) throws SQLException {
+        String database = database(connection);
+        return fences.stream().anyMatch(fence -> !claims.isCommitted(database, fence));
+    }
+
     /** Gives the tokens a transaction of their own. The connection must have none. */
     void commitTokens(List<Fence> fences, int timeoutSeconds) throws SQLException {
         for (Fence fence : fences) {
@@ -211,7 +232,7 @@ final class FenceRowClaimer {
         if (!claims.isCommitted(database, fence)) {
             // The commit ends the claims that an earlier, failed call has left.
             claims.removeAll(this);
-            if (FenceTable.commitToken(through, fence, timeoutSeconds)) {
+            if (FenceTable.commitToken(through, fence, hasSeveralWriters(through, database, fence), timeoutSeconds)) {
                 claims.committed(database, fence);
             }
         }
@@ -273,6 +294,10 @@ final class FenceRowClaimer {
         String database = database(connection);
         if (hasSeveralWriters(database, fence)) {
             FenceTable.touch(connection, FenceTable.NAME, fence, timeoutSeconds);
+            if (!claims.isCommitted(database, fence)) {
+                FenceTable.changeGateRow(connection, FenceTable.NAME, fence, timeoutSeconds);
+                lockedGateRows.add(fence);
+            }
         }
         FenceTable.ClaimResult result =
                 FenceTable.claim(connection, fence, timeoutSeconds, progress != TransactionProgress.EMPTY);
@@ -325,8 +350,12 @@ final class FenceRowClaimer {
      * MariaDB's {@code innodb_snapshot_isolation}. Each holder asks anew, because a server can become a cluster.
      */
     private boolean hasSeveralWriters(String database, Fence fence) throws SQLException {
-        return !FenceTable.isPostgres(connection)
-                && claims.hasSeveralWriters(database, fence, () -> FenceTable.hasSeveralWriters(connection));
+        return hasSeveralWriters(connection, database, fence);
+    }
+
+    private boolean hasSeveralWriters(Connection through, String database, Fence fence) throws SQLException {
+        return !FenceTable.isPostgres(through)
+                && claims.hasSeveralWriters(database, fence, () -> FenceTable.hasSeveralWriters(through));
     }
 
     private static String database(Connection connection) throws SQLException {

@@ -131,10 +131,12 @@ final class FenceTable {
     /**
      * Writes a token in a transaction of its own. The connection must have no transaction with work in it.
      *
+     * @param withGate whether the row of its {@link InnerCommitGate} gets the token too
      * @return false if the database accepts no writes, such as a replica
      * @throws StaleTokenException if the table has a greater token
      */
-    static boolean commitToken(Connection connection, Fence fence, int timeoutSeconds) throws SQLException {
+    static boolean commitToken(Connection connection, Fence fence, boolean withGate, int timeoutSeconds)
+            throws SQLException {
         boolean readOnly = connection.isReadOnly();
         try {
             if (readOnly) {
@@ -146,6 +148,9 @@ final class FenceTable {
                 connection.setReadOnly(false);
             }
             write(connection, NAME, fence, timeoutSeconds);
+            if (withGate) {
+                changeGateRow(connection, NAME, fence, timeoutSeconds);
+            }
             connection.commit();
             return true;
         } catch (SQLException failed) {
@@ -266,6 +271,20 @@ final class FenceTable {
         }
     }
 
+    /** Makes the row of a fence's {@link InnerCommitGate} part of the transaction's writes, unless that is read-only. */
+    static void changeGateRow(Connection connection, String table, Fence fence, int timeoutSeconds)
+            throws SQLException {
+        Fence gate = InnerCommitGate.row(fence);
+        touch(connection, table, gate, timeoutSeconds);
+        try {
+            raiseOnMySql(connection, table, gate, timeoutSeconds);
+        } catch (SQLException failed) {
+            if (!isReadOnly(failed)) {
+                throw failed;
+            }
+        }
+    }
+
     private static RowLock write(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
         try {
@@ -299,7 +318,7 @@ final class FenceTable {
         return lock;
     }
 
-    private static RowLock writeOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
+    private static void raiseOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
         try (PreparedStatement claim = connection.prepareStatement("INSERT INTO " + table + " (name, token)"
                 + " VALUES (?, ?) ON DUPLICATE KEY UPDATE token = GREATEST(token, ?)")) {
@@ -309,6 +328,11 @@ final class FenceTable {
             claim.setLong(3, fence.token().value());
             claim.executeUpdate();
         }
+    }
+
+    private static RowLock writeOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
+            throws SQLException {
+        raiseOnMySql(connection, table, fence, timeoutSeconds);
         return lockOnMySql(connection, table, fence, true, timeoutSeconds)
                 .orElseThrow(() -> new SQLNonTransientException("the table " + NAME + " has not kept the row of "
                         + fence + ". Use a shorter name, or widen the column name"));

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLNonTransientException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
@@ -250,7 +251,14 @@ final class FencedConnection implements InvocationHandler {
         List<Fence> fences = Fence.current();
         SqlTransactionEffects text = null;
         if (!transaction.isUnguarded(fences)) {
-            text = SqlTransactionEffects.of(texts, FenceTable.isPostgres(connection));
+            boolean postgres = FenceTable.isPostgres(connection);
+            text = SqlTransactionEffects.of(texts, postgres);
+            if (!fences.isEmpty() && text.mayCommit() && SqlTransactionEffects.commitsUnclaimedWork(texts, postgres)) {
+                throw new SQLNonTransientException(
+                        "refused: SQL under " + fences.get(0)
+                                + " ends its transaction and then commits more work in the same call, which the fence cannot"
+                                + " guard. Begin, commit and roll back in calls of their own, or use a data source without the fence");
+            }
             transaction.beforeStatement(text, fences, statement.getQueryTimeout());
         }
         transaction.started();

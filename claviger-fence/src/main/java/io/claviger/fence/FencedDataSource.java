@@ -26,16 +26,17 @@ import javax.sql.DataSource;
  *
  * <p><b>Auto-commit:</b> under a lock, such statements are refused.
  *
- * <p>If the pool hands out connections with auto-commit already off, a rollback also undoes the token. On PostgreSQL
+ * <p>If a transaction has begun before the lock, or belongs to JTA, a rollback also undoes the token. On PostgreSQL
  * above {@code READ COMMITTED}, such a transaction can then also miss an inner transaction that the previous holder is
  * just committing, because the statement that waits for that commit has already fixed the snapshot.
  *
- * <p><b>Limits.</b> A commit through an unwrapped connection of the driver bypasses the guard. A batch, procedure or text
- * that commits several times is checked only before it starts. With JTA, take a connection for each transaction, and do
- * not start a second transaction inside the first one. On Galera, such an inner transaction is guarded only against holders
- * on the same node.
+ * <p><b>Limits.</b> A commit through an unwrapped connection of the driver bypasses the guard. A procedure that
+ * commits is checked only before it starts. A batch or text that ends its transaction and then commits more work is refused.
+ * With JTA, take a connection for each transaction, and do
+ * not start a second transaction inside the first one. On Galera, the commit of an inner transaction is refused if
+ * the outer one has begun before the lock.
  *
- * <p><b>Trimming.</b> The table keeps one row for each lock name, for ever. Without its row, an earlier holder of a lock
+ * <p><b>Trimming.</b> The table keeps one row for each lock name, and two on Galera, for ever. Without its row, an earlier holder of a lock
  * could write again. These steps delete old rows safely:
  *
  * <ol>

@@ -107,6 +107,7 @@ final class FencedTransaction {
     /** Prepares a statement that needs no claim. A later statement reports a stale token or a missing table. */
     void beforePassive(List<Fence> fences, int timeoutSeconds) throws SQLException {
         try {
+            findStart(fences);
             if (isEmpty()) {
                 retrying(() -> claimer.commitTokens(fences, timeoutSeconds));
             }
@@ -207,6 +208,13 @@ final class FencedTransaction {
         return progress() == TransactionProgress.EMPTY;
     }
 
+    /** A pool may hand out its connections with auto-commit off, so that no start is seen. A new token needs to know. */
+    private void findStart(List<Fence> fences) throws SQLException {
+        if (progress() == TransactionProgress.UNKNOWN && claimer.isIdle() && claimer.lacksToken(fences)) {
+            startSeen = OpenTransactionProbe.findsNone(connection);
+        }
+    }
+
     private TransactionProgress progress() {
         if (started || unwrapped) {
             return TransactionProgress.STARTED;
@@ -242,6 +250,7 @@ final class FencedTransaction {
 
     private boolean claimUnlessAborted(List<Fence> fences, int timeoutSeconds) throws SQLException {
         try {
+            findStart(fences);
             retrying(() -> {
                 if (isEmpty()) {
                     claimer.commitTokens(fences, timeoutSeconds);

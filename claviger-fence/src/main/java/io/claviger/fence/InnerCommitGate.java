@@ -24,6 +24,9 @@ import java.util.UUID;
  *
  * <p>On PostgreSQL, the lock ends with the transaction. On MariaDB and MySQL it belongs to the session, and must be
  * released after the call that may commit.
+ *
+ * <p>Such a lock exists only on its own node. On a cluster with several writers, the gate therefore also has a row in the
+ * fence table. The inner transaction changes it, and so does each new token, so that the cluster finds their conflict.
  */
 final class InnerCommitGate {
     private static final System.Logger LOG = System.getLogger(FencedDataSource.class.getName());
@@ -88,13 +91,9 @@ final class InnerCommitGate {
         }
     }
 
-    /** Warns on a cluster with several writers, since a gate exists only on its own node. */
-    static void warnOfOtherWriters(Fence fence) {
-        LOG.log(
-                Level.WARNING,
-                "a transaction under " + fence + " commits inside another one, on a cluster whose nodes all"
-                        + " accept writes. The fence guards it only against holders on the same node. Send all"
-                        + " writes to one node, or end the outer transaction before you begin the inner one");
+    /** Returns the row of a fence's gate. */
+    static Fence row(Fence fence) {
+        return new Fence(lockName(key(fence)), fence.token());
     }
 
     private void lockOnMySql(RowLock row, Fence fence, int timeoutSeconds) throws SQLException {

@@ -173,13 +173,17 @@ public final class Receipts {
     /** One call of a job, in one thread. */
     private final class Run {
         private final Once job;
-        private final RunReceipt receipt;
+
+        /** That of the job's own key, until the job has chosen its run. A host with another zone may have begun it. */
+        private RunReceipt receipt;
 
         /** The result for the caller, as soon as the work is known to have committed. */
         private @Nullable Receipt committed;
 
+        private boolean hasBegun;
+
         Run(Once job) {
-            this.job = job;
+            this.job = job.committingItself();
             this.receipt = new RunReceipt(table, job.name(), job.key());
         }
 
@@ -188,6 +192,9 @@ public final class Receipts {
             try {
                 recorded = job.call(attempt -> succeed(attempt, commit(attempt, work)));
             } catch (AttemptsExhaustedException exhausted) {
+                if (!hasBegun) {
+                    receipt = new RunReceipt(table, job.name(), exhausted.run().key());
+                }
                 Receipt last = receipt.settle(exhausted).orElseThrow(() -> exhausted);
                 committed = last;
                 recorded = job.again().call(attempt -> succeed(attempt, last));
@@ -196,6 +203,8 @@ public final class Receipts {
         }
 
         private Receipt commit(Attempt attempt, Call<?> work) throws Exception {
+            hasBegun = true;
+            receipt = new RunReceipt(table, job.name(), attempt.key());
             JdbcTransaction transaction;
             try {
                 Optional<Receipt> earlier = receipt.find(attempt.number());

@@ -31,6 +31,20 @@ final class SqlTransactionEffects {
     private static final Pattern SESSION_STATE =
             Pattern.compile("(?i)SELECT\\s+(@@[\\w.]+|(ROW_COUNT|FOUND_ROWS)\\(\\s*\\))(\\s+AS\\s+\\w+)?\\s*");
 
+    private static final String COMMENTS = "--[^\\n]*+|/\\*(?!M?!).*?\\*/";
+
+    /** The comments and quotes of each dialect, with its default settings. */
+    private static final Pattern QUOTED_ON_POSTGRES = Pattern.compile("(?s)" + COMMENTS
+            + "|\\b[Ee]'(?:[^'\\\\]++|\\\\.|'')*+'|'[^']*+'|\"[^\"]*+\"|(?<![\\w$])(\\$\\w*+\\$).*?\\1");
+
+    private static final Pattern QUOTED_ON_MYSQL = Pattern.compile(
+            "(?s)" + COMMENTS + "|#[^\\n]*+|'(?:[^'\\\\]++|\\\\.)*+'|\"(?:[^\"\\\\]++|\\\\.)*+\"|`[^`]*+`");
+
+    /** The start of a routine's definition. The statements of its body do not run now. */
+    private static final Pattern DEFINITION = Pattern.compile("(?is)(CREATE|ALTER)\\b.*\\bBEGIN\\b");
+
+    private static final Pattern CHAIN = word("AND\\s+CHAIN");
+
     private enum StatementKind {
         /** Neither reads nor writes data, and keeps the transaction. */
         PASSIVE,
@@ -74,6 +88,38 @@ final class SqlTransactionEffects {
         }
         return new SqlTransactionEffects(
                 parts, texts.stream().anyMatch(text -> text.contains("--") || text.contains("#")));
+    }
+
+    /**
+     * Returns whether one call ends its transaction, which drops the claims, and then commits further work. Such a call is
+     * refused, so here quotes are parsed.
+     */
+    static boolean commitsUnclaimedWork(List<String> texts, boolean postgres) {
+        Pattern quoted = postgres ? QUOTED_ON_POSTGRES : QUOTED_ON_MYSQL;
+        SqlTransactionEffects call = of(
+                texts.stream().map(text -> quoted.matcher(text).replaceAll(" ")).toList(), postgres);
+        boolean isClaimed = true;
+        boolean hasUnclaimedWork = false;
+        // After the end of a transaction, PostgreSQL is in auto-commit mode until the next BEGIN.
+        boolean isAutoCommit = false;
+        for (ClassifiedStatement part : call.parts) {
+            if (DEFINITION.matcher(part.sql).lookingAt()) {
+                break;
+            }
+            if (part.kind == StatementKind.COMMIT && hasUnclaimedWork) {
+                return true;
+            }
+            if (part.kind == StatementKind.COMMIT || part.kind == StatementKind.ROLLBACK) {
+                isClaimed = false;
+                hasUnclaimedWork = false;
+                isAutoCommit = postgres && !CHAIN.matcher(part.sql).find();
+            } else if (part.kind == StatementKind.SETUP && !firstWord(part.sql).equals("SET")) {
+                isAutoCommit = false;
+            } else if (part.kind.works()) {
+                hasUnclaimedWork = !isClaimed;
+            }
+        }
+        return hasUnclaimedWork && isAutoCommit;
     }
 
     /** Adds a table to {@code LOCK TABLES} of MariaDB and MySQL. Returns any other text unchanged. */

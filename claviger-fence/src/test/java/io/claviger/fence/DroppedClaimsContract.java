@@ -123,8 +123,8 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
                         sql(READ, "COMMIT"),
                         sql(READ, "/* ; */ rollback"),
                         sql(READ, "COMMIT AND CHAIN"),
-                        sql(READ + "; COMMIT; SELECT 1"),
-                        sql("SELECT ';/*' FROM account; COMMIT; SELECT '*/'"),
+                        sql(READ + "; COMMIT; BEGIN; SELECT 1"),
+                        sql("SELECT ';/*' FROM account; COMMIT; BEGIN; SELECT '*/'"),
                         sql("SAVEPOINT a", READ, "ROLLBACK TO SAVEPOINT a"),
                         use("rollback()", connection -> {
                             run(connection, READ);
@@ -251,8 +251,8 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
             strings = {
                 "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; " + WRITE,
                 "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; " + WRITE + "; COMMIT",
-                "BEGIN; " + WRITE + "; COMMIT",
-                "ROLLBACK; " + WRITE + "; COMMIT"
+                "BEGIN; " + WRITE,
+                "ROLLBACK; BEGIN; " + WRITE
             })
     final void aTextThatBeginsWithoutWorkIsGuarded(String text) throws Exception {
         Lease old = client.lock("a").acquire();
@@ -267,6 +267,23 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
             assertThat(balance()).isEqualTo(150);
             under("a", () -> run(connection, text));
             connection.commit();
+        }
+        assertThat(balance()).isEqualTo(107);
+    }
+
+    @Test
+    final void aCallThatCommitsWorkAfterTheEndOfItsTransactionIsRefused() throws Exception {
+        List<String> script = List.of("UPDATE account SET balance = 1", "COMMIT", WRITE, "COMMIT");
+        try (Connection connection = begin(process());
+                Statement batch = connection.createStatement()) {
+            for (String sql : script) {
+                batch.addBatch(sql);
+            }
+            for (Work call : List.<Work>of(batch::executeBatch, () -> run(connection, String.join("; ", script)))) {
+                assertThatThrownBy(() -> under("a", call)).hasMessageContaining("in calls of their own");
+            }
+            assertThat(balance()).isEqualTo(PausedHolder.START);
+            run(connection, String.join("; ", script));
         }
         assertThat(balance()).isEqualTo(107);
     }
@@ -314,17 +331,20 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
     @ParameterizedTest
     @ValueSource(strings = {"rollback", "close", "kill"})
     final void anInnerCommitKeepsEarlierHoldersOut_howeverTheOuterTransactionEnds(String how) throws Exception {
-        // Without auto-commit in the pool, the data source cannot know that a transaction is empty.
-        for (boolean autoCommit : new boolean[] {true, false}) {
+        // In a transaction that has begun before the lock, the token cannot be committed first.
+        for (boolean isEmpty : new boolean[] {true, false}) {
             HikariConfig config = new HikariConfig();
             config.setDataSource(database().source(""));
-            config.setAutoCommit(autoCommit);
+            config.setAutoCommit(false);
             config.setMaximumPoolSize(2);
             Lease old = client.lock("a").acquire();
             try (HikariDataSource pool = new HikariDataSource(config);
                     Lease next = next(old)) {
                 DataSource source = FencedDataSource.over(pool);
                 Connection outer = begin(source);
+                if (!isEmpty) {
+                    run(outer, READ);
+                }
                 CurrentLeases.run(next, lease -> {
                     run(outer, READ);
                     on(source).write(150);
@@ -372,6 +392,86 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
         assertThatThrownBy(() -> CurrentLeases.run(old, lease -> set(107))).isInstanceOf(StaleTokenException.class);
     }
 
+    @ParameterizedTest
+    @MethodSource("firstReads")
+    final void aRollbackKeepsTheToken_evenIfThePoolHasAutoCommitOff(Use read) throws Exception {
+        HikariConfig config = new HikariConfig();
+        config.setDataSource(database().source(severalStatements()));
+        config.setAutoCommit(false);
+        config.setMaximumPoolSize(1);
+        Lease old = client.lock("a").acquire();
+        try (HikariDataSource pool = new HikariDataSource(config);
+                Lease next = next(old);
+                Connection connection = FencedDataSource.over(pool).getConnection()) {
+            CurrentLeases.run(next, lease -> read.on(connection));
+            connection.rollback();
+        }
+        assertRefused(old, () -> set(107));
+    }
+
+    /** Returns a fenced data source that hands out a connection with its transaction, as a transaction manager does. */
+    private static DataSource joining(Connection connection) {
+        return FencedDataSource.over(JdbcProxyFactory.proxy(DataSource.class, (self, method, arguments) -> connection));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    final void workFromBeforeTheBorrowingIsNeitherCommittedNorUndone(boolean commits) throws Exception {
+        try (Connection connection = begin(plain)) {
+            run(connection, WRITE);
+            under(
+                    "a",
+                    () -> assertThat(number(joining(connection).getConnection(), READ))
+                            .isEqualTo(107));
+            run(connection, commits ? "COMMIT" : "ROLLBACK");
+        }
+        assertThat(balance()).isEqualTo(commits ? 107 : PausedHolder.START);
+    }
+
+    @Test
+    final void workBehindAWrapperThatIgnoresReadOnlyIsNotUndone() throws Exception {
+        try (Connection connection = begin(plain)) {
+            Connection wrapper = JdbcProxyFactory.proxy(
+                    Connection.class,
+                    (self, method, arguments) -> method.getName().equals("setReadOnly")
+                            ? null
+                            : JdbcProxyFactory.call(connection, method, arguments));
+            run(connection, WRITE);
+            under(
+                    "a",
+                    () -> assertThat(number(joining(wrapper).getConnection(), READ))
+                            .isEqualTo(107));
+        }
+    }
+
+    @Test
+    final void aConnectionThatMayNotEndItsTransactionIsFenced() throws Exception {
+        Lease old = client.lock("a").acquire();
+        old.close();
+        try (Connection connection = begin(plain)) {
+            Connection managed = JdbcProxyFactory.proxy(Connection.class, (self, method, arguments) -> {
+                if (List.of("commit", "rollback").contains(method.getName())) {
+                    throw new SQLException("the connection belongs to a transaction manager");
+                }
+                return JdbcProxyFactory.call(connection, method, arguments);
+            });
+            under("a", () -> run(joining(managed).getConnection(), WRITE));
+            connection.commit();
+        }
+        assertThat(balance()).isEqualTo(107);
+        assertRefused(old, () -> set(1));
+    }
+
+    @Test
+    final void aBorrowedTransactionKeepsItsIsolation() throws Exception {
+        try (Connection connection = begin(database().source(""))) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
+            under("a", () -> run(joining(connection).getConnection(), READ));
+            execute(plain, WRITE);
+            assertThat(number(connection, READ)).isEqualTo(PausedHolder.START);
+        }
+    }
+
     @Test
     final void workFromBeforeTheLockIsNotCommittedEarly() throws Exception {
         try (Connection connection = begin(process())) {
@@ -400,7 +500,7 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
     final void aNewTokenDoesNotCoverWorkThatALaterHolderHasOvertaken() throws Exception {
         Lease old = client.lock("a").acquire();
         try (Connection connection = begin(process())) {
-            CurrentLeases.run(old, lease -> run(connection, "COMMIT; " + READ));
+            CurrentLeases.run(old, lease -> run(connection, "COMMIT; BEGIN; " + READ));
             laterHolderWrites(old);
             assertThatThrownBy(() -> under("a", () -> run(connection, READ))).isInstanceOf(StaleTokenException.class);
         }
@@ -571,7 +671,8 @@ abstract class DroppedClaimsContract extends FencedDataSourceContract {
                         sql(READ, "!SELECT nothing", "ROLLBACK", WRITE),
                         sql(READ, "!SELECT nothing", "COMMIT", WRITE),
                         sql(READ, "!SELECT nothing"),
-                        sql(READ, "!SELECT nothing", "ROLLBACK; " + WRITE),
+                        sql(READ, "!SELECT nothing", "ROLLBACK; BEGIN; " + WRITE),
+                        sql(WRITE + " AND 'a; COMMIT; b; COMMIT; c' <> ''"),
                         sql("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE", WRITE),
                         sql(READ, "COMMIT", "/* a; b */ set transaction isolation level serializable", WRITE),
                         sql("SET TRANSACTION READ ONLY", READ, "!" + WRITE, "ROLLBACK", WRITE),

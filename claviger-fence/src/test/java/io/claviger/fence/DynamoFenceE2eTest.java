@@ -7,8 +7,10 @@ import io.claviger.CurrentLeases;
 import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.LockOptions;
 import io.claviger.NotHoldingException;
 import io.claviger.testkit.DynamoEmulator;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
@@ -123,6 +126,38 @@ class DynamoFenceE2eTest {
                         + " token \\d+ has worked since\\. Roll back, and acquire the lock again to repeat the work.*")
                 .hasCauseInstanceOf(NotHoldingException.class);
         assertThat(on(plain).read()).isEqualTo(PausedHolder.AFTER_THE_SECOND);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aHolderThatHasLostItsLockCannotWriteAnItemWhoseTokenIsGone(boolean deleted) throws Exception {
+        Map<String, AttributeValue> replaced = Map.of("id", AttributeValue.fromS("1"), "balance", number(5));
+        try (LockClient client = LockClient.connect("local:");
+                Lease paused = client.lock("a", LockOptions.manualLease(Duration.ofMillis(10)))
+                        .acquireAsync()
+                        .join()) {
+            client.runLocked("a", lease -> on(fenced).write(150));
+            if (deleted) {
+                client.runLocked(
+                        "a",
+                        lease -> fenced.deleteItem(
+                                delete -> delete.tableName(TABLE).key(KEY)));
+            } else {
+                client.runLocked(
+                        "b", lease -> fenced.putItem(put -> put.tableName(TABLE).item(replaced)));
+            }
+            assertThatThrownBy(
+                            () -> CurrentLeases.run(paused, lease -> on(fenced).write(107)))
+                    .hasMessageContaining("may have deleted or replaced the item")
+                    .hasCauseInstanceOf(NotHoldingException.class);
+            assertThat(plain.getItem(get -> get.tableName(TABLE).key(KEY))
+                            .item()
+                            .get("balance"))
+                    .isEqualTo(deleted ? null : number(5));
+
+            client.runLocked("a", lease -> on(fenced).write(7));
+            assertThat(on(plain).read()).isEqualTo(7);
+        }
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
@@ -151,6 +152,26 @@ abstract class FencedDataSourceContract {
                         "refused: lock 'account/1', token \\d+ is outdated, because a later holder with token \\d+"
                                 + " has worked since\\. Roll back, and acquire the lock again to repeat the work");
         assertThat(balance()).isEqualTo(PausedHolder.AFTER_THE_SECOND);
+    }
+
+    @Test
+    final void aLeaseFromAcquireIsFenced_evenAfterItsLoss_untilItIsClosed() throws Exception {
+        client.close();
+        client = LockClient.connect("local:acquired-lease");
+        LockClient earlier = LockClient.connect("local:acquired-lease");
+        try (Lease paused = earlier.lock("a").acquire()) {
+            earlier.close();
+            FutureTask<Void> later = new FutureTask<>(() -> {
+                under("a", () -> set(150));
+                return null;
+            });
+            new Thread(later).start();
+            later.get();
+            assertThat(paused.isValid()).isFalse();
+            assertThatThrownBy(() -> set(107)).isInstanceOf(StaleTokenException.class);
+        }
+        execute(fenced, "UPDATE account SET balance = balance + 1");
+        assertThat(balance()).isEqualTo(151);
     }
 
     @Test
@@ -321,7 +342,7 @@ abstract class FencedDataSourceContract {
     /** Returns the lease of the next holder, as after a loss that the old one has not noticed. */
     final Lease next(Lease old) {
         old.close();
-        return client.lock(old.name()).tryAcquire().orElseThrow();
+        return client.lock(old.name()).tryAcquireAsync().join().orElseThrow();
     }
 
     @Test

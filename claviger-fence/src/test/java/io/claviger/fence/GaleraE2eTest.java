@@ -9,6 +9,7 @@ import static io.claviger.fence.FencedDataSourceContract.execute;
 import static io.claviger.fence.FencedDataSourceContract.on;
 import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.CurrentLeases;
 import io.claviger.Lease;
@@ -17,10 +18,7 @@ import io.claviger.fence.DroppedClaimsContract.Use;
 import io.claviger.fence.FencedDataSourceContract.Work;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
-import java.util.logging.Logger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -33,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests holders on two nodes of Galera, of which one is late in applying the writes of the other. */
 @Tag("full")
@@ -164,11 +163,8 @@ class GaleraE2eTest {
     }
 
     @Test
-    void anInnerTransactionWorks_withOneWarning() throws Exception {
+    void anInnerTransactionWorks() throws Exception {
         DataSource source = FencedDataSource.over(lagging);
-        List<String> warnings = new CopyOnWriteArrayList<>();
-        Logger log = Logger.getLogger(FencedDataSource.class.getName());
-        log.setFilter(line -> warnings.add(line.getMessage()));
         try (Connection outer = begin(source);
                 Connection inner = begin(source)) {
             client.runLocked("a", lease -> {
@@ -176,10 +172,68 @@ class GaleraE2eTest {
                 run(inner, PAY, "COMMIT", READ, "COMMIT");
                 outer.commit();
             });
-        } finally {
-            log.setFilter(null);
         }
         assertThat(accounts(current)).isEqualTo(2);
-        assertThat(warnings).singleElement().asString().contains("only against holders on the same node");
+    }
+
+    @Test
+    void transactionsWorkAtAnyDepth() throws Exception {
+        DataSource source = FencedDataSource.over(lagging);
+        try (Connection outer = begin(source);
+                Connection middle = begin(source);
+                Connection inner = begin(source)) {
+            client.runLocked("a", lease -> {
+                run(outer, READ);
+                run(middle, READ, PAY);
+                run(inner, "INSERT INTO account VALUES (3, 0)", "COMMIT");
+                middle.commit();
+                outer.commit();
+            });
+        }
+        assertThat(accounts(current)).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anInnerTransactionCannotCommitOnANodeThatLacksTheLaterToken(boolean laterHasBegun) throws Exception {
+        DataSource source = FencedDataSource.over(lagging);
+        Lease old = client.lock("a").acquire();
+        CurrentLeases.run(old, lease -> on(source).write(107));
+        old.close();
+        assertThat(accounts(current)).isEqualTo(1);
+        fallBehind();
+        try (Connection later = begin(FencedDataSource.over(current))) {
+            if (laterHasBegun) {
+                run(later, READ);
+            }
+            client.runLocked("a", lease -> run(later, READ, "COMMIT"));
+        }
+
+        int error = whileBehind(old, () -> {
+            try (Connection outer = begin(source);
+                    Connection inner = begin(source)) {
+                run(outer, READ);
+                run(inner, PAY);
+                inner.commit();
+            }
+        });
+
+        assertThat(accounts(lagging)).isEqualTo(1);
+        assertThat(error).isEqualTo(1213);
+    }
+
+    @Test
+    void anInnerCommitIsRefusedIfTheOuterTransactionHasBegunBeforeTheLock() throws Exception {
+        DataSource source = FencedDataSource.over(lagging);
+        try (Connection outer = begin(source);
+                Connection inner = begin(source)) {
+            run(outer, READ);
+            client.runLocked("a", lease -> {
+                run(outer, READ);
+                run(inner, PAY);
+                assertThatThrownBy(inner::commit).hasMessageContaining("Take the lock before you begin");
+            });
+        }
+        assertThat(accounts(current)).isEqualTo(1);
     }
 }

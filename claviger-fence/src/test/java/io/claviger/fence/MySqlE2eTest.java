@@ -1,7 +1,9 @@
 package io.claviger.fence;
 
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 
+@Tag("release")
 class MySqlE2eTest extends MySqlFamilyContract {
     @Override
     AccountDatabase start() {

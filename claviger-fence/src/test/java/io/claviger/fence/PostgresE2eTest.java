@@ -17,7 +17,6 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PostgresE2eTest extends InnerCommitContract {
@@ -98,7 +97,7 @@ class PostgresE2eTest extends InnerCommitContract {
         try (Connection connection = begin(process())) {
             CurrentLeases.run(old, lease -> run(connection, READ, "!SELECT 1/0"));
             laterHolderWrites(old);
-            assertThatThrownBy(() -> CurrentLeases.run(old, lease -> run(connection, "ROLLBACK; " + WRITE)))
+            assertThatThrownBy(() -> CurrentLeases.run(old, lease -> run(connection, "ROLLBACK; BEGIN; " + WRITE)))
                     .isInstanceOf(StaleTokenException.class);
         }
         assertThat(balance()).isEqualTo(150);
@@ -322,14 +321,13 @@ class PostgresE2eTest extends InnerCommitContract {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"SAVEPOINT a, SELECT 1; ROLLBACK TO a, ''", "SET TRANSACTION READ ONLY, SELECT 1, COMMIT; BEGIN;"})
-    void aTextThatCommitsIsCheckedAfterAReadWithoutAClaim(String setup, String read, String opening) throws Exception {
+    @Test
+    void aTextThatCommitsIsCheckedAfterAReadWithoutAClaim() throws Exception {
         Lease old = client.lock("a").acquire();
         try (Connection connection = begin()) {
-            CurrentLeases.run(old, lease -> run(connection, setup, read));
+            CurrentLeases.run(old, lease -> run(connection, "SAVEPOINT a", "SELECT 1; ROLLBACK TO a"));
             laterHolderWrites(old);
-            assertRefused(old, () -> run(connection, opening + WRITE + "; COMMIT"));
+            assertRefused(old, () -> run(connection, WRITE + "; COMMIT"));
         }
     }
 

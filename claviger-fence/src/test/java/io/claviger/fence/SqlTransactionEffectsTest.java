@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Quotes and comments may cause a needless check, but never one too few. */
@@ -50,6 +51,29 @@ class SqlTransactionEffectsTest {
             strings = {"(SELECT 1)", "{call p()}", "SAVEPOINT a; DELETE FROM t", "SHOW ';'; DELETE FROM t", "unknown"})
     void workIsFound(String sql) {
         assertThat(inBothDialects(sql)).allMatch(SqlTransactionEffects::works);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
+                    DELETE FROM t; COMMIT; DELETE FROM u; COMMIT                                 | true  | true
+                    ROLLBACK; BEGIN; DELETE FROM t; COMMIT                                       | true  | true
+                    COMMIT; DELETE FROM t                                                        | true  | false
+                    BEGIN; DELETE FROM t; COMMIT                                                 | false | true
+                    DELETE FROM t; COMMIT                                                        | false | false
+                    COMMIT AND CHAIN; DELETE FROM t                                              | false | false
+                    COMMIT; BEGIN; DELETE FROM t                                                 | false | false
+                    COMMIT; DELETE FROM t; ROLLBACK                                              | false | false
+                    INSERT INTO t VALUES ('it''s; COMMIT; a; COMMIT; b')                         | false | false
+                    INSERT INTO t VALUES (E'it\\'s; COMMIT; a; COMMIT; b')                       | false | false
+                    SELECT 1 /* ; COMMIT; a; COMMIT; */ -- ; COMMIT; a; COMMIT                   | false | false
+                    DO $a$ BEGIN IF x THEN y; END IF; z; END $a$                                 | false | false
+                    CREATE PROCEDURE p() BEGIN DELETE FROM t; COMMIT; DELETE FROM u; COMMIT; END | false | false
+                    """)
+    void onlyWorkThatCommitsWithoutAClaimIsRefused(String sql, boolean onPostgres, boolean onMySql) {
+        assertThat(SqlTransactionEffects.commitsUnclaimedWork(List.of(sql), true))
+                .isEqualTo(onPostgres);
+        assertThat(SqlTransactionEffects.commitsUnclaimedWork(List.of(sql), false))
+                .isEqualTo(onMySql);
     }
 
     @Test

@@ -1,8 +1,7 @@
 package io.claviger.ldlm;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.RequiredModule;
-import io.claviger.internal.TlsFailure;
+import io.claviger.internal.failure.TlsFailure;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2Exception;
 import java.io.IOException;
@@ -43,8 +42,7 @@ record GrpcCallFailure(boolean refused, String message) {
         }
         Throwable tls = find(cause, SSLException.class);
         if (tls != null) {
-            return new GrpcCallFailure(
-                    true, server + ": TLS failed: " + describeTls(tls) + RequiredModule.adviceForTls());
+            return new GrpcCallFailure(true, server + ": TLS failed: " + describeTls(tls));
         }
         Throwable http = find(cause, Http2Exception.class);
         String detail = http == null ? text : firstLine(http.getMessage());

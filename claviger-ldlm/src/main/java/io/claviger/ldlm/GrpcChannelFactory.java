@@ -1,6 +1,6 @@
 package io.claviger.ldlm;
 
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.NameResolverRegistry;
 import io.grpc.internal.DnsNameResolverProvider;

@@ -1,10 +1,10 @@
 package io.claviger.ldlm;
 
 import io.claviger.LossReason;
-import io.claviger.internal.BoundSessionTimeouts;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
+import io.claviger.wire.BoundSessionTimeouts;
 import java.time.Duration;
 
 /**

@@ -1,9 +1,9 @@
 package io.claviger.ldlm;
 
-import io.claviger.internal.BoundSessionTimeouts;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource.Timer;
+import io.claviger.wire.BoundSessionTimeouts;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 /**
- * Reports the state of all periodic jobs that a client may see, with the gauges that a server has (SPEC O14). It is for
+ * Reports the state of the periodic jobs and the troubled other jobs that a client may see, with the gauges that a server has (SPEC O14). It is for
  * SQL databases and DynamoDB. Spring Boot binds and closes a bean of this class by itself.
  *
  * <p>A daemon thread reads the records of the jobs, so a scrape never waits for them. While that fails, all gauges are NaN.

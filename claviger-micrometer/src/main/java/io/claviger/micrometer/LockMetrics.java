@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  * LockClient client = LockClient.connect("claviger://localhost").withListener(new LockMetrics(registry));
  * }</pre>
  *
- * <p>{@code docs/reference/metrics.md} lists the meters. Their number does not depend on the number of locks. If a client has several
- * of these listeners for one registry, as with Spring Boot's starter, only the one that was added last counts a request.
+ * <p>{@code docs/monitoring.md} lists the meters. Their number does not depend on the number of locks. If a client
+ * has several of these listeners for one registry, as with Spring Boot's starter, only the one that was added last
+ * counts a request.
  */
 public final class LockMetrics implements LockListener {
     private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Compares the client's meters in {@code docs/reference/metrics.md} with those of a client. */
+/** Compares the client's meters in {@code docs/monitoring.md} with those of a client. */
 class MetricsPageTest {
     @Test
     void theNamesTypesTagsAndOutcomesAreThoseOfAClient() throws Exception {
@@ -38,7 +38,7 @@ class MetricsPageTest {
             measured.add("claviger.lock.acquire ends " + LockMetricTags.failed(failure));
         }
 
-        String page = Files.readString(Path.of("../docs/reference/metrics.md"));
+        String page = Files.readString(Path.of("../docs/monitoring.md"));
         Set<String> described = new TreeSet<>();
         Pattern.compile("(?m)^\\| `(claviger\\.lock\\.\\w+)` \\| (\\w+)[^|]*\\|(.*)")
                 .matcher(page)

@@ -1,6 +1,6 @@
 package io.claviger.mysql;
 
-import io.claviger.internal.UrlOptions;
+import io.claviger.internal.text.UrlOptions;
 import io.claviger.mysql.MySqlUrl.Jdbc;
 import io.claviger.mysql.MySqlUrl.Server;
 import io.claviger.mysql.MySqlUrl.SslMode;

@@ -34,6 +34,16 @@ final class DeferredRows implements RowAccess {
     }
 
     @Override
+    public void requireNoRestore(Row row, Duration sessionTtl) throws SQLException {
+        table.requireNoRestore(row, sessionTtl);
+    }
+
+    @Override
+    public void requestPause() throws SQLException {
+        table.requestPause();
+    }
+
+    @Override
     public Row write(RowChange change) {
         unsent.add(change);
         return change.result();

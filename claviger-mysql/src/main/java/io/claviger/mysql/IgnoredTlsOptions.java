@@ -10,9 +10,6 @@ import java.util.regex.Pattern;
 
 /** Finds the options about TLS that MariaDB's driver would ignore in a JDBC URL, such as those of MySQL's Connector/J. */
 final class IgnoredTlsOptions {
-    /** The command line prints the warnings of this logger even without a terminal. */
-    private static final System.Logger LOG = System.getLogger("io.claviger.mysql.url");
-
     private static final String TLS_WORD = "(ssl|tls|cert|keystore|truststore|keymanager|trustmanager|fips)";
     private static final Pattern ABOUT_TLS = Pattern.compile("(?is).*" + TLS_WORD + ".*");
     private static final Pattern INSIDE_VALUE = Pattern.compile("(?i)[;?,\\s]\\w{0,20}" + TLS_WORD + "\\w{0,30}=");
@@ -27,6 +24,10 @@ final class IgnoredTlsOptions {
     /** The options that have it only if the server is verified. */
     private static final Pattern WITH_VERIFICATION = Pattern.compile("(?i)verifyServerCertificate|serverSslCert"
             + "|trustStore(Password|Type)?|trustCertificateKeyStore(Url|Password|Type)");
+
+    /** The options that certainly ask for TLS, or for a check of the server. */
+    private static final Pattern DEMAND = Pattern.compile("(?i)(amp;)?(ssl[-_]?(mode|ca)|useSsl|requireSsl"
+            + "|verifyServerCertificate|serverSslCert|trustStore|trustCertificateKeyStoreUrl)");
 
     private IgnoredTlsOptions() {}
 
@@ -45,13 +46,13 @@ final class IgnoredTlsOptions {
         return name.matches("(amp;)?[A-Za-z._-]{1,50}") ? name : "…";
     }
 
-    static void warn(MySqlUrl.Jdbc jdbc) {
+    /** @throws IllegalArgumentException if the driver would connect with less protection than the URL asks for */
+    static void refuse(MySqlUrl.Jdbc jdbc) {
         List<String> ignored = find(jdbc);
         if (!ignored.isEmpty()) {
-            LOG.log(
-                    System.Logger.Level.WARNING,
-                    "MariaDB's driver ignores what the URL says about TLS in: " + String.join(", ", ignored)
-                            + ". Set sslMode=verify-full, use that driver's names, and write only & between options");
+            throw new IllegalArgumentException("MariaDB's driver would ignore what the URL says about TLS in: "
+                    + String.join(", ", ignored)
+                    + ". Set sslMode=verify-full, use that driver's names, and write only & between options");
         }
     }
 
@@ -75,7 +76,7 @@ final class IgnoredTlsOptions {
                         || (verifies && WITH_VERIFICATION.matcher(name).matches());
         return options.entrySet().stream()
                 .filter(option -> hidesOne(option.getKey(), option.getValue())
-                        || (isAboutTls(option.getKey())
+                        || (DEMAND.matcher(option.getKey()).matches()
                                 && !OFF.matcher(option.getValue()).matches()
                                 && !hasEffect.test(option.getKey())))
                 .map(option -> shown(option.getKey()))

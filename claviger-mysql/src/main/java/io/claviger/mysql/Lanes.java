@@ -2,7 +2,7 @@ package io.claviger.mysql;
 
 import io.claviger.RejectedException;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.internal.ConnectDetails;
+import io.claviger.internal.failure.ConnectDetails;
 import io.claviger.mysql.LaneMember.Kind;
 import io.claviger.mysql.LaneMember.Step;
 import io.claviger.spi.SendTime;
@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +84,11 @@ final class Lanes {
         }
     }
 
+    /** Returns the row of a name as this client has last seen it. Only a write shows whether it is still the same. */
+    synchronized Optional<Row> knownRow(String name) {
+        return Optional.ofNullable(lanes.get(name)).map(lane -> lane.known).map(KnownRow::row);
+    }
+
     /** Ends all requests and grants. Their releases follow in the background. */
     void close() {
         List<LaneMember> members;
@@ -120,8 +126,11 @@ final class Lanes {
 
         private TimeSource.@Nullable Timer timer;
 
-        /** While a step runs, only it uses this field and the next two. */
-        private @Nullable KnownRow known;
+        /** While a step runs, only it writes this field, and uses the next three. */
+        private volatile @Nullable KnownRow known;
+
+        /** The last state of the row that this lane has read or written. */
+        private @Nullable Row newest;
 
         /** Whether a write may still be on its way. The next step writes in any case, so that the late one fails. */
         private boolean hasUnconfirmedWrite;
@@ -166,8 +175,9 @@ final class Lanes {
         }
 
         private void end() {
-            if (lanes.remove(name, this) && known != null && known.row().state() == null) {
-                freeRows.put(name, known);
+            KnownRow last = known;
+            if (lanes.remove(name, this) && last != null && last.row().state() == null) {
+                freeRows.put(name, last);
                 if (freeRows.size() > MAX_FREE_ROWS) {
                     freeRows.remove(freeRows.keySet().iterator().next());
                 }
@@ -219,8 +229,18 @@ final class Lanes {
         /** Does a whole step. {@code sent} must precede the read, because leases count from it (SPEC S7). */
         private List<Runnable> readAndWrite(RowAccess table, List<LaneMember> live, SendTime sent) throws SQLException {
             boolean isHeartbeat = live.stream().anyMatch(member -> member.heartbeatInNanos() <= 0);
-            Step step = new Step(new LockRow(table.readToWrite(id, sessionTtl)), sent, isHeartbeat);
+            Row read = table.readToWrite(id, sessionTtl);
+            if (newest != null && read.isBehind(newest)) {
+                table.requestPause();
+                newest = null;
+                throw new MySqlErrorClassifier.ConflictException(); // The repetition meets the pause.
+            }
+            newest = read;
+            Step step = new Step(new LockRow(read), sent, isHeartbeat);
             List<Runnable> results = advance(live, step);
+            if (step.row().hasGranted()) {
+                table.requireNoRestore(read, sessionTtl);
+            }
             write(table, step, live);
             return results;
         }
@@ -234,13 +254,15 @@ final class Lanes {
             boolean hasWaiters = row.machine().waiterCount() > 0;
             row.setChanged(row.isChanged() || hasUnconfirmedWrite);
             isTroubled = hasWaiters;
-            Row written = row.write(table, failed -> writeFailed(failed, live));
+            Row written = row.write(table, failed -> writeFailed(failed, row.read(), live));
+            newest = written;
             known = hasWaiters ? null : new KnownRow(written, step.sent());
             hasUnconfirmedWrite = false;
         }
 
-        private void writeFailed(SQLException failed, List<LaneMember> live) {
+        private void writeFailed(SQLException failed, Row read, List<LaneMember> live) {
             known = null;
+            newest = read;
             if (!MySqlErrorClassifier.isConflict(failed)) {
                 hasUnconfirmedWrite = true;
                 live.forEach(LaneMember::writeUnconfirmed);

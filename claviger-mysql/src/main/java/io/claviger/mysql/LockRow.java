@@ -15,6 +15,7 @@ import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -40,6 +41,7 @@ final class LockRow {
     private final long origin;
 
     private boolean isChanged;
+    private boolean hasGranted;
 
     /** Restores the engine, and ends what had expired at the time of the read. */
     LockRow(Row row) {
@@ -106,12 +108,23 @@ final class LockRow {
 
     Event.Reply apply(Command command) {
         isChanged = true;
-        return applyAt((row.now() - origin) * NANOS_PER_MICRO, command);
+        List<Event> events = applyAt((row.now() - origin) * NANOS_PER_MICRO, command);
+        hasGranted |= events.stream().anyMatch(event -> event instanceof Event.Granted);
+        return (Event.Reply) events.get(0);
     }
 
-    private Event.Reply applyAt(long nanos, Command command) {
-        return (Event.Reply)
-                machine.apply(machine.lastIndex() + 1, nanos, command).get(0);
+    /** Returns the row as it was read. */
+    Row read() {
+        return row;
+    }
+
+    /** Returns whether the engine has made a grant since the read. */
+    boolean hasGranted() {
+        return hasGranted;
+    }
+
+    private List<Event> applyAt(long nanos, Command command) {
+        return machine.apply(machine.lastIndex() + 1, nanos, command);
     }
 
     /** Returns whether the engine differs from the row. */

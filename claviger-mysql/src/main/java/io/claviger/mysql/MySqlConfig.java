@@ -7,11 +7,11 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.client.internal.jdbc.ConnectionSource;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.RequiredModule;
-import io.claviger.internal.UrlOptions;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.internal.failure.RequiredModule;
+import io.claviger.internal.text.UrlOptions;
 import io.claviger.mysql.internal.DatabaseLogLevel;
 import io.claviger.spi.LockBackend;
+import io.claviger.spi.SystemTimeSource;
 import io.claviger.spi.TimeSource;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -111,7 +111,7 @@ public final class MySqlConfig {
 
     /**
      * Opens an administrator's connection. Blocks and fails like {@link #connect()}. A database has no history and no nodes.
-     * {@link RemoteAdmin#warnings()} returns its unsafe settings.
+     * {@link RemoteAdmin#warnings()} returns the settings of a Galera cluster that should change.
      */
     public RemoteAdmin connectAdmin() {
         return ConnectorClientFactory.admin(client, new AdminConnector(settings()));
@@ -180,7 +180,7 @@ public final class MySqlConfig {
         return client.lazy();
     }
 
-    /** Returns whether the threads of the client {@linkplain Builder#shareStatements share their statements}. */
+    /** Returns whether the threads of the client may {@linkplain Builder#shareStatements share their statements}. */
     public boolean shareStatements() {
         return sharing != Sharing.OFF;
     }
@@ -196,7 +196,7 @@ public final class MySqlConfig {
         private final RemoteConfig.Builder client;
         private ConnectionSource source;
         private boolean failFast;
-        private Sharing sharing = Sharing.OFF;
+        private Sharing sharing = Sharing.IF_POSSIBLE;
 
         private Builder(ConnectionSource source, RemoteConfig.Builder client) {
             this.source = source;
@@ -301,10 +301,11 @@ public final class MySqlConfig {
 
         /**
          * Sets whether calls that wait for a connection share their statements. Up to 16 calls on different names and keys then
-         * need one read and two writes in all, which helps a client with many more threads than connections. Default: false.
+         * need one read and two writes in all, which helps a client with many more threads than connections.
          *
-         * <p>It needs MariaDB 10.6 or MySQL 8.0.1. A shared read ends in {@code FOR UPDATE SKIP LOCKED}, and a proxy must send it
-         * to the primary. MariaDB must not have {@code sql_safe_updates}. The client checks all this when it opens.
+         * <p>A shared read ends in {@code FOR UPDATE SKIP LOCKED}, and a proxy must send it to the primary. MariaDB must not have
+         * {@code sql_safe_updates}. By default, the client checks this when calls first queue up, and shares if the check passes.
+         * With an explicit true, it checks when it opens, and a failure is an error.
          *
          * <p>If the response to a shared write is lost, all its calls must find out their outcomes, so a long outage can end more of
          * them with {@link io.claviger.IndeterminateException}.

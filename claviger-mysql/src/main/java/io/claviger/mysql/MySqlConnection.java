@@ -32,6 +32,7 @@ final class MySqlConnection implements AutoCloseable {
     private boolean isModeConfirmed;
 
     private boolean hasForcedAutoCommit;
+    private boolean hasRaisedIsolation;
 
     /** Whether the connection may have another user by now. Guarded by this. */
     private boolean isReturned;
@@ -102,6 +103,8 @@ final class MySqlConnection implements AutoCloseable {
                 statement.setBytes(i + 1, bytes);
             } else if (values[i] instanceof Long number) {
                 statement.setLong(i + 1, number);
+            } else if (values[i] instanceof String text) {
+                statement.setString(i + 1, text);
             } else {
                 statement.setNull(i + 1, Types.NULL);
             }
@@ -120,6 +123,12 @@ final class MySqlConnection implements AutoCloseable {
             var unused = update("SET autocommit = 1");
         }
         isModeConfirmed = true;
+    }
+
+    /** Raises the isolation level from {@code READ UNCOMMITTED}, at which a client could act on a change that never commits. */
+    void readCommitted() throws SQLException {
+        hasRaisedIsolation = true;
+        var unused = update("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
     }
 
     boolean isSilentFor(long nanos) {
@@ -156,6 +165,9 @@ final class MySqlConnection implements AutoCloseable {
             if (!isBroken) {
                 if (hasForcedAutoCommit) {
                     var unused = update("SET autocommit = 0");
+                }
+                if (hasRaisedIsolation) {
+                    var unused = update("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
                 }
                 if (!originalAutoCommit) {
                     connection.setAutoCommit(false);

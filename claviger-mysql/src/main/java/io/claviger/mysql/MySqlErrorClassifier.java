@@ -4,9 +4,9 @@ import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.client.internal.jdbc.ConnectionSource;
-import io.claviger.internal.ConnectDetails;
-import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.RequiredModule;
+import io.claviger.internal.failure.ConnectDetails;
+import io.claviger.internal.failure.ConnectFailure;
+import io.claviger.internal.failure.RequiredModule;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.security.cert.CertPathValidatorException;
@@ -120,7 +120,7 @@ final class MySqlErrorClassifier {
             return failed;
         }
         String why = isReadOnly(failed)
-                ? "its statements reach a replica. Remove the option, or let the proxy send FOR UPDATE SKIP LOCKED to the primary"
+                ? "its statements reach a replica. Remove the option, or let the proxy send all that end in FOR UPDATE to the primary"
                 : line(failed)
                         + ". Remove the option, or change the setting or the SQL firewall that refuses its statements";
         return new ClassifiedSqlException(
@@ -217,12 +217,11 @@ final class MySqlErrorClassifier {
                                 cause instanceof CertificateException || cause instanceof CertPathValidatorException)) {
             return new ClassifiedSqlException(
                     ConnectFailure.UNTRUSTED_CERTIFICATE,
-                    "the server's certificate is not trusted. Pass its CA, in a mysql:// URL with ssl-ca=FILE"
-                            + RequiredModule.adviceForTls());
+                    "the server's certificate is not trusted. Pass its CA, in a mysql:// URL with ssl-ca=FILE");
         } else if (isServerWithoutTls(failed)) {
             return new ClassifiedSqlException(
                     ConnectFailure.UNTRUSTED_CERTIFICATE,
-                    "the server does not speak TLS. Give it a certificate, or remove the TLS options");
+                    "the server does not speak TLS. Give it a certificate, or replace the TLS options with ssl-mode=DISABLED");
         }
         return new ClassifiedSqlException(ConnectFailure.OTHER, line(failed));
     }

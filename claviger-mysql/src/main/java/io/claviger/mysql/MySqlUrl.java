@@ -1,8 +1,8 @@
 package io.claviger.mysql;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.UrlOptions;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.UrlOptions;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

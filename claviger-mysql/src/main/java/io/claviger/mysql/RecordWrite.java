@@ -2,7 +2,6 @@ package io.claviger.mysql;
 
 import io.claviger.IndeterminateException;
 import io.claviger.engine.LockMachine;
-import io.claviger.engine.LockView;
 import io.claviger.engine.SessionView;
 import io.claviger.spi.WriteGuard;
 import java.sql.SQLException;
@@ -10,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,29 +27,38 @@ final class RecordWrite implements ShareableWork<Long> {
     private final long lifeMicros;
     private final OptionalLong expectedVersion;
     private final Optional<WriteGuard> guard;
+    private final Function<String, Optional<Row>> knownLocks;
+    private volatile boolean isFirstTry = true;
 
     /** The stamp that a try without a response has expected; null if there was none. */
     private volatile @Nullable Long unconfirmed;
 
-    /** @param state null for a deletion, which keeps the row and so its version */
+    /**
+     * @param state null for a deletion, which keeps the row and so its version
+     * @param knownLocks returns the row of a lock as this client has last seen it
+     */
     RecordWrite(
             String key,
             byte[] id,
             byte @Nullable [] state,
             long lifeMicros,
             OptionalLong expectedVersion,
-            Optional<WriteGuard> guard) {
+            Optional<WriteGuard> guard,
+            Function<String, Optional<Row>> knownLocks) {
         this.key = key;
         this.id = id;
         this.state = state;
         this.lifeMicros = lifeMicros;
         this.expectedVersion = expectedVersion;
         this.guard = guard;
+        this.knownLocks = knownLocks;
     }
 
     @Override
     public Long run(RowTable table) throws SQLException {
-        return readAndWrite(table);
+        boolean mayGuess = isFirstTry;
+        isFirstTry = false;
+        return readAndWrite(table, guard.filter(lock -> mayGuess).flatMap(this::knownAsHeld));
     }
 
     @Override
@@ -62,10 +71,18 @@ final class RecordWrite implements ShareableWork<Long> {
 
     @Override
     public Decision<Long> beforeSharedRead() {
-        return this::readAndWrite;
+        isFirstTry = false;
+        return rows -> readAndWrite(rows, Optional.empty());
     }
 
-    private Long readAndWrite(RowAccess table) throws SQLException {
+    private Optional<Row> knownAsHeld(WriteGuard condition) {
+        return knownLocks
+                .apply(condition.name())
+                .filter(lock -> heldUntil(lock, condition).isPresent());
+    }
+
+    /** @param knownLock saves the read of the guard's row, if a write follows that checks its stamp */
+    private Long readAndWrite(RowAccess table, Optional<Row> knownLock) throws SQLException {
         Row row = table.readToWrite(id, Duration.ZERO);
         if (row.stamp() == stamp) {
             return row.version();
@@ -80,8 +97,11 @@ final class RecordWrite implements ShareableWork<Long> {
         // A client that pauses before its write must use neither a record nor a grant that has expired meanwhile.
         long notAfter = current == 0 ? Row.NEVER : row.due();
         if (guard.isPresent()) {
-            lock = Optional.of(table.readToWrite(LockRow.id(guard.get().name()), Duration.ZERO));
-            notAfter = Math.min(notAfter, heldUntil(lock.get(), guard.get()));
+            WriteGuard condition = guard.get();
+            lock = isExpected && knownLock.isPresent()
+                    ? knownLock
+                    : Optional.of(table.readToWrite(LockRow.id(condition.name()), Duration.ZERO));
+            notAfter = Math.min(notAfter, heldUntil(lock.get(), condition).orElseThrow(() -> condition.refused(key)));
         }
         if (!isExpected) {
             return 0L;
@@ -104,19 +124,18 @@ final class RecordWrite implements ShareableWork<Long> {
         }
     }
 
-    /** Returns the server's time at which the grant of a guard ends, unless it is renewed. */
-    private long heldUntil(Row lock, WriteGuard condition) {
+    /** Returns the server's time at which the grant of a guard ends, unless it is renewed; empty if it is not held. */
+    private static Optional<Long> heldUntil(Row lock, WriteGuard condition) {
         LockMachine machine = new LockRow(lock).machine();
         long token = condition.token().value();
-        LockView.ClaimView held = machine.holders(condition.name(), Integer.MAX_VALUE).stream()
+        return machine.holders(condition.name(), Integer.MAX_VALUE).stream()
                 .filter(grant -> grant.token() == token && !grant.revoked() && !grant.parked() && !grant.kept())
                 .findFirst()
-                .orElseThrow(() -> condition.refused(key));
-        long leftNanos = machine.sessions().stream()
-                .filter(session -> session.id() == held.session())
-                .mapToLong(SessionView::leftNanos)
-                .reduce(held.leaseLeftNanos(), Math::min);
-        return lock.now() + leftNanos / 1_000;
+                .map(held -> machine.sessions().stream()
+                        .filter(session -> session.id() == held.session())
+                        .mapToLong(SessionView::leftNanos)
+                        .reduce(held.leaseLeftNanos(), Math::min))
+                .map(leftNanos -> lock.now() + leftNanos / 1_000);
     }
 
     /** Returns the exception for the caller. After a try without a response, no failure proves that nothing was written. */

@@ -17,6 +17,12 @@ record Row(byte[] id, long stamp, long version, long due, byte @Nullable [] stat
     static final long ABSENT = 0;
     static final long NEVER = Long.MAX_VALUE;
 
+    /** How long an unused row stays: 10 min. */
+    static final long RETENTION_MICROS = 600_000_000;
+
+    /** Writes under a lock raise its version without its stamp, so a concurrent step can lower it by their number. */
+    private static final long MAX_GUARDED_WRITES = 1_000;
+
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /** Returns a positive number that no other client draws. */
@@ -32,6 +38,16 @@ record Row(byte[] id, long stamp, long version, long due, byte @Nullable [] stat
     /** Versions follow the clock, so they also grow over a restore, a failover and the deletion of the row. */
     long nextVersion() {
         return Math.max(version + 1, now());
+    }
+
+    /** Returns whether the database has lost an earlier state of this row that was in use, and no pause has begun since. */
+    boolean isBehind(Row earlier) {
+        if (earlier.state == null || control.pausedUntil() > Math.max(0, earlier.control.pausedUntil())) {
+            return false;
+        }
+        return stamp == ABSENT
+                ? now() - Math.min(earlier.due, earlier.now()) < RETENTION_MICROS
+                : version < earlier.version - MAX_GUARDED_WRITES;
     }
 
     boolean isLive() {

@@ -11,6 +11,16 @@ interface RowAccess {
     Row readToWrite(byte[] id, Duration sessionTtl) throws SQLException;
 
     /**
+     * Checks that the table of a row was not restored just now. That may take a statement, so only grants ask for it.
+     *
+     * @throws io.claviger.UnavailableException during the pause after that restore
+     */
+    void requireNoRestore(Row row, Duration sessionTtl) throws SQLException;
+
+    /** Lets the next write of any client start the pause, as {@link MySqlSchema#pauseSql} does. */
+    void requestPause() throws SQLException;
+
+    /**
      * Makes a change, and returns {@link RowChange#result}. The change may still fail after this method has returned. Its
      * listener learns of each failure, and the result of the work is then dropped.
      *

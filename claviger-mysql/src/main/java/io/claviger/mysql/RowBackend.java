@@ -4,8 +4,8 @@ import io.claviger.Capability;
 import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.backend.EncodedHandOff;
+import io.claviger.engine.LimitShares;
 import io.claviger.engine.LockView;
-import io.claviger.internal.LimitShares;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
@@ -46,7 +46,7 @@ final class RowBackend implements LockBackend {
         this.runner = runner;
         this.time = time;
         this.lanes = new Lanes(runner, time, settings.sessionTtl());
-        this.records = new RowRecords(runner, writes);
+        this.records = new RowRecords(runner, writes, lanes);
         this.context = new RowContext(this, settings, time, runner.outage(), lanes, writes);
         this.nextSweep = time.schedule(this::sweep, SWEEP_INTERVAL_NANOS);
     }

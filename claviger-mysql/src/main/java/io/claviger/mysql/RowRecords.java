@@ -36,11 +36,13 @@ final class RowRecords implements KeyValueBackend {
 
     private final StatementRunner runner;
     private final WriteOrder order;
+    private final Lanes lanes;
     private final Semaphore room = new Semaphore(MAX_PENDING_BYTES);
 
-    RowRecords(StatementRunner runner, WriteOrder order) {
+    RowRecords(StatementRunner runner, WriteOrder order, Lanes lanes) {
         this.runner = runner;
         this.order = order;
+        this.lanes = lanes;
     }
 
     @Override
@@ -53,8 +55,8 @@ final class RowRecords implements KeyValueBackend {
                 .put(value.asBytes())
                 .array();
         long lifeMicros = ttl.map(length -> (length.toNanos() + 999) / 1_000).orElse(Row.NEVER);
-        RecordWrite write =
-                new RecordWrite(key, checkedId(key), state, lifeMicros, request.expectedVersion(), request.guard());
+        RecordWrite write = new RecordWrite(
+                key, checkedId(key), state, lifeMicros, request.expectedVersion(), request.guard(), lanes::knownRow);
         return run(key, request.guard(), write, state.length)
                 .thenApply(
                         version -> version == 0 ? Optional.empty() : Optional.of(new Entry(key, value, version, ttl)));
@@ -63,7 +65,8 @@ final class RowRecords implements KeyValueBackend {
     @Override
     public CompletableFuture<Boolean> delete(DeleteRequest request) {
         String key = request.key();
-        RecordWrite write = new RecordWrite(key, checkedId(key), null, 0, request.expectedVersion(), request.guard());
+        RecordWrite write = new RecordWrite(
+                key, checkedId(key), null, 0, request.expectedVersion(), request.guard(), lanes::knownRow);
         return run(key, request.guard(), write, 0).thenApply(version -> version != 0);
     }
 

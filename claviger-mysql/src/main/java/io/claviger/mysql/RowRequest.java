@@ -9,7 +9,7 @@ import io.claviger.engine.ClaimLookupResult;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
@@ -210,8 +210,8 @@ final class RowRequest implements LaneMember {
     private UnavailableException noResponse() {
         String message = context.settings().source() + ": the database does not respond";
         if (context.settings().sharing() == Sharing.OFF && context.lanes().hasBacklog()) {
-            message += " in time, and calls wait for a connection. If many threads use this client, set"
-                    + " share-statements=true";
+            message += " in time, and calls wait for a connection. If many threads use this client, remove"
+                    + " share-statements=false";
         }
         return new UnavailableException(message);
     }

@@ -2,11 +2,10 @@ package io.claviger.mysql;
 
 import io.claviger.client.internal.jdbc.ConnectionSource;
 import java.lang.System.Logger.Level;
-import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Logs the database of a client, and each unsafe setting of its servers, once. Used by the thread that connects. */
+/** Logs the database of a client, and each warning about its servers, once. Used by the thread that connects. */
 final class ServerAnnouncer {
     private static final System.Logger LOG = System.getLogger("io.claviger.mysql");
 
@@ -21,12 +20,7 @@ final class ServerAnnouncer {
 
     void announce(ServerInspection server, String database, ControlRow control) {
         log(databaseLevel, "The locks are in the database '" + database + "' of " + source);
-        try {
-            server.warnings(control).forEach(warning -> log(Level.WARNING, warning));
-        } catch (SQLException failed) {
-            // A proxy may refuse this query although locks work.
-            LOG.log(Level.DEBUG, "cannot check the settings of " + source, failed);
-        }
+        server.warnings(control).forEach(warning -> log(Level.WARNING, warning));
     }
 
     private void log(Level level, String text) {

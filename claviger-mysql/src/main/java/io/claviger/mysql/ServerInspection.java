@@ -1,6 +1,7 @@
 package io.claviger.mysql;
 
-import io.claviger.internal.ConnectFailure;
+import io.claviger.client.internal.jdbc.ConnectionSource;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.wire.ProtocolTexts;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -10,10 +11,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The settings of a server that matter for the safety of locks. Its methods use the connection that it has inspected. */
 record ServerInspection(MySqlConnection connection, Map<String, String> variables) {
+    private static final Pattern DATABASE_IN_URL = Pattern.compile("[^/]*//[^/?]*/([^?;]+)");
 
     /** Reads the variables of the server, and refuses another product. */
     static ServerInspection of(MySqlConnection connection) throws SQLException {
@@ -27,23 +30,52 @@ record ServerInspection(MySqlConnection connection, Map<String, String> variable
         Map<String, String> variables = new HashMap<>();
         connection
                 .query(
-                        "SHOW VARIABLES WHERE Variable_name IN ('version', 'innodb_flush_log_at_trx_commit', 'log_bin',"
-                                + " 'sync_binlog', 'binlog_format', 'wsrep_on', 'wsrep_sync_wait')",
+                        "SHOW VARIABLES WHERE Variable_name IN ('version', 'log_bin',"
+                                + " 'binlog_format', 'wsrep_on', 'wsrep_sync_wait', 'tx_isolation',"
+                                + " 'transaction_isolation')",
                         row -> Map.entry(row.getString(1), row.getString(2)))
                 .forEach(entry -> variables.put(entry.getKey(), entry.getValue()));
         return new ServerInspection(connection, variables);
     }
 
-    /** Returns the default database of the connection. */
-    String database() throws SQLException {
-        return connection
+    /**
+     * Returns the database for the locks. That of the URL comes first, because the application may have switched a pooled
+     * connection to a tenant's. If that has no tables, the pool chooses another one for all its connections.
+     */
+    String database(ConnectionSource source) throws SQLException {
+        Optional<String> current = connection
                 .query("SELECT DATABASE()", row -> Optional.ofNullable(row.getString(1)))
-                .get(0)
-                .orElseThrow(() -> new SQLException("No database selected", "3D000", 1046));
+                .get(0);
+        Matcher url = DATABASE_IN_URL.matcher(
+                String.valueOf(connection.jdbc().getMetaData().getURL()));
+        if (!source.setsCatalog()
+                && url.lookingAt()
+                && !current.equals(Optional.of(url.group(1)))
+                && hasTables(url.group(1))) {
+            return url.group(1);
+        }
+        return current.orElseThrow(() -> new SQLException("No database selected", "3D000", 1046));
     }
 
-    boolean isMariaDbGalera() {
-        return isMariaDb() && is("wsrep_on", "ON");
+    private boolean hasTables(String database) throws SQLException {
+        try {
+            return !connection
+                    .query("SELECT id FROM " + Location.table(database) + "_control", row -> row.getLong(1))
+                    .isEmpty();
+        } catch (SQLException failed) {
+            if (MySqlErrorClassifier.isRefusal(failed)) {
+                return false;
+            }
+            throw failed;
+        }
+    }
+
+    Location location(String database) {
+        return new Location(
+                database,
+                isMariaDb(),
+                is("wsrep_on", "ON"),
+                variables.containsKey("transaction_isolation") ? "transaction_isolation" : "tx_isolation");
     }
 
     private boolean isMariaDb() {
@@ -63,14 +95,42 @@ record ServerInspection(MySqlConnection connection, Map<String, String> variable
         return variables.getOrDefault("version", "").split("-", 2)[0];
     }
 
-    /** Refuses a server that is too old for the shared read. */
-    void requireSkipLocked() throws SQLException {
+    /** Refuses a server on which a lock could get two holders, or a record the wrong content. */
+    void requireSafe(String database) throws SQLException {
+        List<String> problems = new ArrayList<>();
+        // MySQL 5.7.20 has stored wrong values in the update of two tables.
         String oldest = isMariaDb() ? "10.6" : "8.0.1";
         if (Arrays.compare(parts(number()), parts(oldest)) < 0) {
+            problems.add("Claviger needs " + product() + " " + oldest + " or newer, but the server has " + number()
+                    + ". Upgrade it, or use a Claviger server");
+        }
+        for (String table : tablesWithoutInnoDb(database)) {
+            problems.add("The table " + table + " does not use InnoDB, so a crash can lose grants. Run: ALTER TABLE "
+                    + table + " ENGINE=InnoDB");
+        }
+        if (is("log_bin", "ON") && is("binlog_format", "STATEMENT")) {
+            problems.add("The database replicates statements, so a replica gets other locks and records than the"
+                    + " primary has. Set binlog_format = ROW");
+        }
+        if (is("wsrep_on", "ON") && !isMariaDb() && is("wsrep_sync_wait", "0")) {
+            problems.add("A node of this cluster may return outdated records. Set wsrep_sync_wait = 1");
+        }
+        if (!problems.isEmpty()) {
             throw new MySqlErrorClassifier.ClassifiedSqlException(
-                    ConnectFailure.UNSUPPORTED_OPTION,
-                    "share-statements=true needs " + product() + " " + oldest + " or newer, but the server has "
-                            + number() + ". Remove the option, or upgrade the server");
+                    ConnectFailure.UNSUPPORTED_OPTION, String.join(". ", problems));
+        }
+    }
+
+    private List<String> tablesWithoutInnoDb(String database) {
+        try {
+            return connection.query(
+                    "SELECT table_name FROM information_schema.tables WHERE table_schema = ?"
+                            + " AND table_name IN ('claviger', 'claviger_control') AND engine <> 'InnoDB'",
+                    row -> row.getString(1),
+                    database);
+        } catch (SQLException refused) {
+            // A proxy may refuse this query although locks work.
+            return List.of();
         }
     }
 
@@ -88,58 +148,20 @@ record ServerInspection(MySqlConnection connection, Map<String, String> variable
                 .orElse(Duration.ZERO);
     }
 
-    boolean isDurable() {
-        return flushesLog() && syncsBinaryLog();
-    }
-
-    private boolean flushesLog() {
-        return !is("innodb_flush_log_at_trx_commit", "0") && !is("innodb_flush_log_at_trx_commit", "2");
-    }
-
-    /** After a crash, the server rolls back the last transactions if its binary log lacks them. */
-    private boolean syncsBinaryLog() {
-        return !is("log_bin", "ON") || is("sync_binlog", "1");
-    }
-
     private boolean is(String variable, String value) {
         return value.equals(variables.get(variable));
     }
 
-    /** Returns the unsafe settings, each with its remedy. */
-    List<String> warnings(ControlRow control) throws SQLException {
-        List<String> warnings = new ArrayList<>();
-        String afterCrash = " After a crash it may grant a lock that is still held. ";
-        if (!flushesLog()) {
-            warnings.add(
-                    "The database does not flush each commit." + afterCrash + "Set innodb_flush_log_at_trx_commit = 1");
-        }
-        if (!syncsBinaryLog()) {
-            warnings.add(
-                    "The database does not sync its binary log at each commit." + afterCrash + "Set sync_binlog = 1");
-        }
-        for (String table : connection.query(
-                "SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE()"
-                        + " AND table_name IN ('claviger', 'claviger_control') AND engine <> 'InnoDB'",
-                row -> row.getString(1))) {
-            warnings.add("The table " + table + " does not use InnoDB." + afterCrash + "Run: ALTER TABLE " + table
-                    + " ENGINE=InnoDB");
-        }
-        if (is("log_bin", "ON") && is("binlog_format", "STATEMENT")) {
-            warnings.add("The database replicates statements, so a replica gets other locks and records than the"
-                    + " primary has. Set binlog_format = ROW");
-        }
-        if (is("wsrep_on", "ON") && !isMariaDb() && is("wsrep_sync_wait", "0")) {
-            warnings.add("A node of this cluster may return outdated records. Set wsrep_sync_wait = 1");
-        }
-        String setting = "Run: UPDATE claviger_control SET synchronous = %s WHERE id = 1; COMMIT";
+    /** Returns the settings of a Galera cluster that should change, each with its remedy. */
+    List<String> warnings(ControlRow control) {
         if (is("wsrep_on", "ON") && !control.isSynchronous()) {
-            warnings.add("The database is a Galera cluster, but the locks pause whenever a client reaches a node with"
-                    + " another server_id. " + setting.formatted("TRUE"));
+            return List.of("The database is a Galera cluster, but the locks pause whenever a client reaches a node with"
+                    + " another server_id. Run: UPDATE claviger_control SET synchronous = TRUE WHERE id = 1; COMMIT");
         }
-        if (!is("wsrep_on", "ON") && control.isSynchronous()) {
-            warnings.add("The locks do not pause after a failover, although the database is no Galera cluster. A"
-                    + " promoted replica may grant a lock that is still held. " + setting.formatted("FALSE"));
-        }
-        return warnings;
+        return control.isSynchronous() && control.unflushedStart() != 0
+                ? List.of(
+                        "This node does not flush each commit. If all nodes crash at once, start the pause yourself, as"
+                                + " after a restore. Or set innodb_flush_log_at_trx_commit = 1")
+                : List.of();
     }
 }

@@ -148,7 +148,7 @@ record SharedWrite(String sql, @Nullable Object[] values, int rows) {
         if (written != rows) {
             // No known server does this. Like after a lost response, each task then finds out its own outcome.
             throw new SQLException("a shared statement has written " + written + " of its " + rows
-                    + " rows. Remove the option share-statements");
+                    + " rows. Set share-statements=false");
         }
     }
 }

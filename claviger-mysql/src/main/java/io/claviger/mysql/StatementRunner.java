@@ -4,9 +4,9 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.client.internal.jdbc.ConnectionSource;
 import io.claviger.client.internal.jdbc.PooledConnectionReservation;
-import io.claviger.internal.ConnectFailure;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.mysql.MySqlErrorClassifier.ClassifiedSqlException;
+import io.claviger.spi.SystemTimeSource;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
@@ -59,10 +59,12 @@ final class StatementRunner implements AutoCloseable {
     private static final int MAX_EXTRA_CONNECTIONS = 16;
 
     private final MySqlSettings settings;
+    private final SharingCheck sharing;
     private final @Nullable PooledConnectionReservation reservation;
     private final Outage outage;
     private final ConnectionListener listener;
     private final StatementTask.Context taskContext;
+    private final TableAge age = new TableAge();
     private final StatementQueue<StatementTask<?>> queue = new StatementQueue<>();
     private final AtomicInteger unfinishedTasks = new AtomicInteger();
     private final CountDownLatch connected = new CountDownLatch(1);
@@ -72,7 +74,7 @@ final class StatementRunner implements AutoCloseable {
     private volatile long attemptStartNanos = System.nanoTime();
 
     /** Null until a connection has passed its check. The database stays the same after that. */
-    private volatile RowTable.@Nullable Location location;
+    private volatile @Nullable Location location;
 
     /** 0 until a connection has passed its check. */
     private volatile int maxExtraConnections;
@@ -80,6 +82,7 @@ final class StatementRunner implements AutoCloseable {
     private StatementRunner(MySqlSettings settings, ConnectionListener listener) {
         this.listener = listener;
         this.settings = settings;
+        this.sharing = new SharingCheck(settings.sharing());
         this.outage = new Outage(settings);
         this.taskContext = new StatementTask.Context(settings, outage, this::enqueue, unfinishedTasks::decrementAndGet);
         this.reservation =
@@ -226,18 +229,15 @@ final class StatementRunner implements AutoCloseable {
     private boolean passesCheck(MySqlConnection connection) {
         try {
             ServerInspection server = ServerInspection.of(connection);
-            if (settings.sharing() != Sharing.OFF) {
-                server.requireSkipLocked();
+            Location known = location;
+            Location found = server.location(known == null ? server.database(settings.source()) : known.database());
+            // The refusals come only at first, because they would later cost the client its locks.
+            if (known == null) {
+                server.requireSafe(found.database());
             }
-            RowTable.Location known = location;
-            RowTable.Location found = new RowTable.Location(
-                    known == null ? server.database() : known.database(), server.isMariaDbGalera());
-            RowTable table = new RowTable(connection, found);
+            RowTable table = new RowTable(connection, found, age);
             ControlRow control = table.check();
-            // Only at first, because a refusal would later cost the client its locks.
-            if (known == null && settings.sharing() != Sharing.OFF) {
-                table.checkSharing();
-            }
+            sharing.connected(table, known == null);
             listener.connected(table, server, control);
             location = found;
         } catch (SQLException failed) {
@@ -252,7 +252,7 @@ final class StatementRunner implements AutoCloseable {
     }
 
     private void serve(MySqlConnection connection) throws InterruptedException {
-        RowTable table = new RowTable(connection, Objects.requireNonNull(location));
+        RowTable table = new RowTable(connection, Objects.requireNonNull(location), age);
         queue.countIdle(1);
         try {
             while (runNext(table, Long.MAX_VALUE)) {
@@ -268,7 +268,7 @@ final class StatementRunner implements AutoCloseable {
         boolean isAble;
         do {
             try (MySqlConnection connection = MySqlConnection.open(settings.source(), settings)) {
-                RowTable table = new RowTable(connection, Objects.requireNonNull(location));
+                RowTable table = new RowTable(connection, Objects.requireNonNull(location), age);
                 long end = System.nanoTime() + (settings.isBorrowed() ? 0 : LINGER_NANOS);
                 while (runNext(table, end - System.nanoTime()) && !settings.isBorrowed()) {
                     // Until there is no task at the end of its time.
@@ -284,11 +284,15 @@ final class StatementRunner implements AutoCloseable {
 
     /** Returns whether there was a task, and the connection can take another. */
     private boolean runNext(RowTable table, long timeoutNanos) throws InterruptedException {
+        sharing.tryIfBusy(table, queue);
+        if (table.connection().isBroken()) {
+            return false;
+        }
         StatementTask<?> task = queue.take(timeoutNanos);
         if (task == null) {
             return false;
         }
-        List<StatementTask<?>> group = TaskGroup.around(task, queue, settings.sharing());
+        List<StatementTask<?>> group = TaskGroup.around(task, queue, sharing.current());
         Runnable report = group.isEmpty() ? task.run(table) : SharedRun.run(group, table, outage);
         // In this order, a caller's next task finds this thread idle, and starts no other.
         queue.countIdle(1);

@@ -2,7 +2,7 @@ package io.claviger.mysql;
 
 import io.claviger.ClavigerException;
 import io.claviger.UnavailableException;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

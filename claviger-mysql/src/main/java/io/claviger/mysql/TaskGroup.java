@@ -22,7 +22,7 @@ final class TaskGroup {
      */
     static List<StatementTask<?>> around(
             StatementTask<?> first, StatementQueue<StatementTask<?>> queue, Sharing sharing) {
-        if (first.sharedIds().isEmpty()) {
+        if (sharing == Sharing.OFF || first.sharedIds().isEmpty()) {
             return List.of();
         }
         List<StatementTask<?>> tasks = new ArrayList<>(List.of(first));

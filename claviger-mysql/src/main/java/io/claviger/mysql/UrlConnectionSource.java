@@ -49,7 +49,7 @@ final class UrlConnectionSource implements ConnectionSource {
         this.applicationLoader = applicationLoader;
     }
 
-    /** Adapts a JDBC URL to MariaDB's driver if the application has no other, and warns of the options for TLS that it ignores. */
+    /** Adapts a JDBC URL to MariaDB's driver if the application has no other, and refuses the demands for TLS that it ignores. */
     static MySqlUrl forInstalledDriver(MySqlUrl url, Map<String, String> environment) {
         if (!(url.target() instanceof MySqlUrl.Jdbc jdbc)) {
             return url;
@@ -65,7 +65,7 @@ final class UrlConnectionSource implements ConnectionSource {
                 return ConnectorJUrlTranslator.translate(jdbc, url.options(), environment);
             }
         }
-        IgnoredTlsOptions.warn(jdbc);
+        IgnoredTlsOptions.refuse(jdbc);
         return url.withMariaDbScheme();
     }
 

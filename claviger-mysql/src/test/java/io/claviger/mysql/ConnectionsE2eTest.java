@@ -199,8 +199,7 @@ class ConnectionsE2eTest {
 
     @Test
     void aReadOnlyServerIsRefusedEvenForRootAndItsConnectionsLeaveThePool() {
-        try (TestMySql own =
-                TestMySql.start("mariadb", Map.of("BINLOG", "on", "SERVER_OPTIONS", "--binlog-format=STATEMENT"))) {
+        try (TestMySql own = TestMySql.start("mariadb", Map.of("BINLOG", "on"))) {
             String name = own.newDatabase(MySqlSchema.sql());
             try (HikariDataSource pool =
                             VirtualDatabase.pool(own.jdbcUrl("mariadb", name), config -> config.setMaximumPoolSize(1));
@@ -219,11 +218,32 @@ class ConnectionsE2eTest {
                 own.sql(name, "SET GLOBAL read_only = OFF");
                 assertThat(lease.join()).isPresent();
             }
-            try (RemoteAdmin admin =
-                    MySqlConfig.of(own.url(name) + "?connect-timeout=60s").connectAdmin()) {
-                assertThat(String.join("\n", admin.warnings()))
-                        .contains("Set sync_binlog = 1", "Set binlog_format = ROW");
-            }
+            own.sql(name, "SET GLOBAL binlog_format = STATEMENT");
+            assertThatThrownBy(() -> connect(own.url(name)))
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageEndingWith("Set binlog_format = ROW");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mariadb", "mysql"})
+    void M3_aServerThatDoesNotFlushPausesAfterItsRestart_butNotForNewTables(String kind) {
+        try (TestMySql own = TestMySql.start(kind, Map.of())) {
+            String script = MySqlSchema.sql() + "UPDATE claviger_control SET pause_seconds = 3600;";
+            String old = own.newDatabase(script);
+            MySqlConfig config = MySqlConfig.of(own.url(old) + "?connect-timeout=60s");
+            assertThat(config.remainingPause()).isZero();
+            // Both times are rounded down to a second.
+            own.sql(old, "DO SLEEP(1); FLUSH LOGS");
+            own.control("restart");
+            assertThat(config.remainingPause()).isGreaterThan(Duration.ofMinutes(50));
+            assertThat(MySqlConfig.of(own.url(own.newDatabase(script)) + "?connect-timeout=60s")
+                            .remainingPause())
+                    .isZero();
+            own.sql(old, "SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+            assertThat(config.remainingPause()).isZero();
+            own.sql(old, "DO SLEEP(1); TRUNCATE claviger");
+            assertThat(config.remainingPause()).as("tests may empty the table").isZero();
         }
     }
 

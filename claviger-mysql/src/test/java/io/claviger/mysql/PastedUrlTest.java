@@ -78,7 +78,8 @@ class PastedUrlTest {
             user=app&amp;sslMode=verify-full               | amp;sslMode
             useUnicode=true?sslMode=verify-full            | useUnicode
             sslMode=REQUIRED&verifyServerCertificate=true  | verifyServerCertificate
-            sslMode=verify-full&tlsVersions=TLSv1.3        | tlsVersions
+            sslMode=verify-full&tlsVersions=TLSv1.3        | ''
+            sslca=ca.pem                                   | sslca
             """)
     void theOptionsThatMariaDbsDriverIgnoresAreFound(String query, String ignored) {
         MySqlUrl url = MySqlUrl.parse("jdbc:mariadb://db/shop?" + query, Map.of());

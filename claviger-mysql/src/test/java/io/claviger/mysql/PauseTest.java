@@ -10,6 +10,7 @@ import io.claviger.UnavailableException;
 import io.claviger.kv.Value;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -88,11 +89,59 @@ class PauseTest extends InVirtualDatabase {
     }
 
     @Test
-    void M3_anAdministratorStartsThePauseAlsoInASynchronousCluster() {
-        sql("UPDATE claviger_control SET synchronous = TRUE, server_id = 77");
+    void M3_anAdministratorStartsThePause() {
         Lease old = a.lock("x").tryAcquire().orElseThrow();
         sql("DELETE FROM claviger; " + MySqlSchema.pauseSql());
         assertThat(secondsUntilGrant(old)).isBetween(30, 31);
+    }
+
+    @Test
+    void M3_onlyGaleraCanBeSynchronous() {
+        Lease old = a.lock("x").tryAcquire().orElseThrow();
+        sql(FAILOVER + ", synchronous = TRUE");
+        assertThat(secondsUntilGrant(old)).isBetween(30, 31);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void M3_aRestoredDumpGrantsNothingUntilEarlierHoldersHaveStopped(boolean isNewClient) {
+        Lease old = a.lock("x").tryAcquire().orElseThrow();
+        // The time of a table is rounded down to a second.
+        sql("DO SLEEP(1); CREATE TABLE dump LIKE claviger; DROP TABLE claviger; RENAME TABLE dump TO claviger");
+        database.setClock(Instant.now());
+        b = isNewClient ? database.open() : b;
+        assertThat(secondsUntilGrant(old)).isBetween(20, 40);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DELETE FROM claviger", "UPDATE claviger SET state = NULL, stamp = 1, version = 1"})
+    void M3_aWaiterThatSeesItsRowGoBackStartsThePause(String restore) {
+        Lease old = a.lock("x").tryAcquire().orElseThrow();
+        CompletableFuture<Lease> next = b.lock("x").acquireAsync();
+        database.settle();
+        sql(restore);
+        database.advance(Duration.ofSeconds(29));
+        assertThat(next).isNotDone();
+        assertThat(old.isValid()).isFalse();
+        database.advance(Duration.ofSeconds(4));
+        assertThat(next.getNow(old).token().isNewerThan(old.token())).isTrue();
+    }
+
+    @Test
+    void M3_aDumpWhoseControlRowHasNoTimeIsRecognizedByItsRows() {
+        a.keyValues().put("k", Value.text("v"));
+        sql("UPDATE claviger_control SET paused_until = 0; UPDATE claviger SET version = version - 3600000000");
+        assertThat(remainingPause()).isPositive();
+    }
+
+    @Test
+    void aTestThatEmptiesTheTableBetweenItsLocksCausesNoPause() {
+        for (int tests = 0; tests < 4; tests++) {
+            a.lock("x").tryAcquire().orElseThrow().release();
+            database.settle();
+            sql("DELETE FROM claviger");
+        }
+        assertThat(a.lock("x").tryAcquire()).isPresent();
     }
 
     @Test

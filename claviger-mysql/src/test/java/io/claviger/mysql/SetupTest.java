@@ -10,7 +10,6 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.client.RemoteAdmin;
 import io.claviger.fixtures.TestMySql;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Value;
@@ -31,6 +30,7 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a client opens on MariaDB, and what it says if it cannot. */
@@ -188,17 +188,57 @@ class SetupTest {
     }
 
     @Test
-    void unsafeSettingsAreReported() {
-        server.sql(
-                database, "UPDATE claviger_control SET synchronous = TRUE; ALTER TABLE claviger_control ENGINE=MyISAM");
-        try (RemoteAdmin admin =
-                MySqlConfig.of(server.url(database) + "?" + PATIENT).connectAdmin()) {
-            assertThat(admin.warnings())
-                    .satisfiesExactly(
-                            flush -> assertThat(flush).endsWith("Set innodb_flush_log_at_trx_commit = 1"),
-                            engine -> assertThat(engine).endsWith("ALTER TABLE claviger_control ENGINE=InnoDB"),
-                            pause -> assertThat(pause).contains("SET synchronous = FALSE"));
+    void aTableWithoutInnoDbIsRefused_butNotAtAReconnect() {
+        MySqlConfig config = MySqlConfig.of(urlOfNewUser("ALL"), Map.of("MYSQL_PWD", "p@ss/word"));
+        try (LockClient running = config.connect()) {
+            server.sql(database, "ALTER TABLE claviger_control ENGINE=MyISAM; KILL USER " + database);
+            assertThatThrownBy(config::connect)
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageEndingWith("ALTER TABLE claviger_control ENGINE=InnoDB");
+            assertThat(running.lock("x").tryAcquire()).isPresent();
         }
+    }
+
+    @Test
+    void aPoolWithReadUncommittedShowsNoUncommittedRecord_andKeepsItsLevel() throws Exception {
+        try (HikariDataSource pool = VirtualDatabase.pool(server.jdbcUrl("mariadb", database), config -> {
+                    config.setMaximumPoolSize(1);
+                    config.setTransactionIsolation("TRANSACTION_READ_UNCOMMITTED");
+                });
+                Connection other = DriverManager.getConnection(server.jdbcUrl("mariadb", database));
+                Statement ofOther = other.createStatement()) {
+            other.setAutoCommit(false);
+            ofOther.execute("INSERT INTO claviger VALUES ('Rk', 1, 1, NULL, 'never')");
+            try (LockClient client = patient(pool).connect()) {
+                assertThat(client.keyValues().entries("")).isEmpty();
+            }
+            try (Connection returned = pool.getConnection();
+                    Statement statement = returned.createStatement();
+                    ResultSet rows = statement.executeQuery("SELECT id FROM claviger")) {
+                assertThat(rows.next()).isTrue();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"mariadb, true, false", "mysql, true, false", "mariadb, false, false", "mariadb, true, true"})
+    void S1_theLocksAreInTheDatabaseOfThePoolsUrl_ifThatHasTheTablesAndThePoolNoCatalog(
+            String driver, boolean hasTables, boolean hasCatalog) {
+        String ofUrl = server.newDatabase(hasTables ? MySqlSchema.sql() : "");
+        try (HikariDataSource pool = VirtualDatabase.pool(server.jdbcUrl(driver, ofUrl), config -> {
+            config.setCatalog(hasCatalog ? database : null);
+            config.setConnectionInitSql("USE " + database);
+        })) {
+            assertWorks(patient(pool));
+        }
+        assertThat(server.sql(hasTables && !hasCatalog ? ofUrl : database, "SELECT COUNT(*) FROM claviger"))
+                .isEqualTo("2");
+    }
+
+    private static MySqlConfig patient(HikariDataSource pool) {
+        return MySqlConfig.of(pool).toBuilder()
+                .connectTimeout(Duration.ofSeconds(60))
+                .build();
     }
 
     @Test
@@ -248,7 +288,7 @@ class SetupTest {
     }
 
     @Test
-    void aClientLogsItsDatabaseOnlyForDebugging_andEachUnsafeSettingOnce() {
+    void aClientLogsItsDatabaseOnlyForDebugging_andOnlyOnce() {
         List<String> lines = logOf(Level.FINE, () -> {
             try (LockClient client = MySqlConfig.of(urlOfNewUser("ALL"), Map.of("MYSQL_PWD", "p@ss/word"))
                     .connect()) {
@@ -258,22 +298,7 @@ class SetupTest {
         });
         assertThat(lines)
                 .satisfiesExactly(
-                        place -> assertThat(place).startsWith("FINE The locks are in the database '" + database + "'"),
-                        flush ->
-                                assertThat(flush).startsWith("WARNING").endsWith("innodb_flush_log_at_trx_commit = 1"));
-    }
-
-    @Test
-    void aClientOfADataSourceLogsOnlyUnsafeSettings() {
-        try (HikariDataSource pool = VirtualDatabase.pool(server.jdbcUrl("mariadb", database), config -> {})) {
-            MySqlConfig config = MySqlConfig.of(pool).toBuilder()
-                    .connectTimeout(Duration.ofSeconds(60))
-                    .build();
-            assertThat(logOf(Level.INFO, () -> assertWorks(config)))
-                    .singleElement()
-                    .asString()
-                    .endsWith("innodb_flush_log_at_trx_commit = 1");
-        }
+                        place -> assertThat(place).startsWith("FINE The locks are in the database '" + database + "'"));
     }
 
     private static List<String> logOf(Level threshold, Runnable program) {

@@ -37,6 +37,14 @@ class SharedFaultsTest extends InBusyClient {
         return together(CALLS, i -> busy.lock("n" + i).tryAcquireAsync());
     }
 
+    /** The client waits for open calls when it closes, and their timers need virtual time. */
+    private void withdraw(List<CompletableFuture<Optional<Lease>>> calls) {
+        calls.forEach(call -> call.cancel(true));
+        for (int minutes = 0; minutes < 3; minutes++) {
+            database.jump(Duration.ofMinutes(1));
+        }
+    }
+
     private List<Lease> leases() {
         return tryLocks().stream().map(lease -> result(lease).orElseThrow()).toList();
     }
@@ -207,9 +215,48 @@ class SharedFaultsTest extends InBusyClient {
             started.awaitConnection();
             isOutageAtWrite.clear(); // The client has tried a shared write when it opened.
             result(started.call(new RecordWrite(
-                    "k", new byte[] {'R', 'k'}, new byte[] {1}, Row.NEVER, OptionalLong.empty(), Optional.empty())));
+                    "k",
+                    new byte[] {'R', 'k'},
+                    new byte[] {1},
+                    Row.NEVER,
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    name -> Optional.empty())));
             assertThat(isOutageAtWrite).containsExactly(true);
             assertThat(started.outage().cause()).isEmpty();
         }
+    }
+
+    @Test
+    void M3_sharedCallsWriteNothingDuringThePause() {
+        sql("UPDATE claviger_control SET paused_until = " + Long.MAX_VALUE / 2);
+        List<CompletableFuture<Optional<Lease>>> calls = tryLocks();
+        assertThat(statements).anyMatch(InBusyClient::isSharedRead);
+        assertThat(sql("SELECT COUNT(*) FROM claviger")).isEqualTo("0");
+        withdraw(calls);
+    }
+
+    @Test
+    void M3_aSharedWriteDoesNotCrossAFailover() {
+        beforeNextSharedWrite.set("SET server_id = 77");
+        List<CompletableFuture<Optional<Lease>>> calls = tryLocks();
+        assertThat(statements).anyMatch(InBusyClient::isSharedWrite);
+        assertThat(sql("SELECT COUNT(*) FROM claviger")).isEqualTo("0");
+        withdraw(calls);
+    }
+
+    @Test
+    void M10_aSharedReadFromAnotherServerIsRepeatedAlone() {
+        a.keyValues().put("k0", OURS);
+        nextSharedRead.set(read -> {
+            // Like a replica, this server is not the one that the control row names, and lacks the record.
+            sql("UPDATE claviger_control SET server_id = server_id + 1; UPDATE claviger SET id = 'hidden'");
+            Object stale = read.call();
+            sql("UPDATE claviger_control SET server_id = server_id - 1; UPDATE claviger SET id = 'Rk0'");
+            return stale;
+        });
+        assertThat(result(
+                        together(CALLS, i -> busy.keyValues().getAsync("k" + i)).get(0)))
+                .isPresent();
     }
 }

@@ -10,6 +10,7 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.kv.Entry;
+import io.claviger.kv.ListOptions;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import java.sql.Connection;
@@ -47,9 +48,30 @@ class SharedStatementsTest extends InBusyClient {
         assertThat(b.lock("n15").tryAcquire()).isEmpty();
     }
 
+    @Test
+    void M10_byDefault_theFirstCrowdTriesTheSharedStatements_andUsesThem() {
+        openBusy(Sharing.IF_POSSIBLE);
+        assertThat(statements).noneMatch(InBusyClient::isSharedRead);
+        assertThat(tryLocks(16)).allMatch(lease -> result(lease).isPresent());
+        assertThat(statements).filteredOn(InBusyClient::isSharedRead).hasSize(2);
+        assertThat(together(16, i -> busy.lock("m" + i).tryAcquireAsync()))
+                .allMatch(lease -> result(lease).isPresent());
+        assertThat(statements).filteredOn(InBusyClient::isSharedRead).hasSize(1);
+    }
+
+    @Test
+    void M10_byDefault_aCrowdRunsAloneIfTheSharedStatementsAreRefused() {
+        openBusy(Sharing.IF_POSSIBLE);
+        beforeNextSharedWrite.set("SET sql_safe_updates = 1");
+        assertThat(tryLocks(16)).allMatch(lease -> result(lease).isPresent());
+        assertThat(together(16, i -> busy.lock("m" + i).tryAcquireAsync()))
+                .allMatch(lease -> result(lease).isPresent());
+        assertThat(statements).hasSize(32).noneMatch(sql -> isSharedRead(sql) || isSharedWrite(sql));
+    }
+
     @ParameterizedTest
-    @CsvSource({"OFF, 16", "WHEN_BUSY, 3"})
-    void M10_withoutTheOptionOrACrowdNothingIsShared(Sharing sharing, int calls) {
+    @CsvSource({"OFF, 16", "WHEN_BUSY, 3", "IF_POSSIBLE, 3"})
+    void M10_ifSwitchedOffOrWithoutACrowdNothingIsShared(Sharing sharing, int calls) {
         openBusy(sharing);
         assertThat(tryLocks(calls)).allMatch(lease -> result(lease).isPresent());
         assertThat(statements).hasSize(2 * calls).noneMatch(sql -> isSharedRead(sql) || isSharedWrite(sql));
@@ -168,17 +190,16 @@ class SharedStatementsTest extends InBusyClient {
             return result(calls.get(0).handle((lease, failed) -> UserCallbacks.cause(failed)));
         });
         assertThat(failure).isInstanceOf(UnavailableException.class).hasMessageContaining("does not respond");
-        assertThat(failure.toString().contains("share-statements=true")).isEqualTo(sharing == Sharing.OFF);
+        assertThat(failure.toString().contains("share-statements=false")).isEqualTo(sharing == Sharing.OFF);
     }
 
     @ParameterizedTest
     @CsvSource({"10.5.27-MariaDB-log, MariaDB 10.6", "5.7.44, MySQL 8.0.1", "8.0.0-dmr, MySQL 8.0.1"})
     void M10_anOldServerIsRefused(String version, String needed) {
         MySqlConfig.Builder config = database.config(HookedDataSource.withVersion(database.source(), version));
-        config.build().connect().close();
-        assertThatThrownBy(config.shareStatements(true).build()::connect)
+        assertThatThrownBy(config.build()::connect)
                 .isInstanceOf(RejectedException.class)
-                .hasMessageContaining("share-statements=true needs " + needed + " or newer");
+                .hasMessageContaining("Claviger needs " + needed + " or newer");
     }
 
     @ParameterizedTest
@@ -232,6 +253,33 @@ class SharedStatementsTest extends InBusyClient {
     }
 
     @Test
+    void M10_aProxyThatClosesTheConnectionAtEachCheckFailsNoCall() {
+        openBusy(Sharing.IF_POSSIBLE);
+        cutsSharedReads = true;
+        for (int round = 0; round < 5; round++) {
+            var reads = whileConnectionIsBusy(() -> IntStream.range(0, 32)
+                    .mapToObj(i -> busy.keyValues().getAsync("k" + i))
+                    .toList());
+            assertThat(reads).allMatch(read -> result(read).isEmpty());
+        }
+        assertThat(statements).noneMatch(InBusyClient::isSharedRead);
+    }
+
+    @Test
+    void aPageOfLargeRecordsLeavesTheConnectionToOtherCallsInTime() {
+        openBusy(Sharing.OFF);
+        Value large = Value.text("x".repeat(5_000));
+        IntStream.range(0, 60).forEach(i -> busy.keyValues().put("large/" + i, large));
+        assertThat(busy.keyValues()
+                        .list("large/", ListOptions.DEFAULT.withLimit(1_000))
+                        .entries())
+                .hasSize(50);
+        assertThat(busy.keyValues().entries("large/"))
+                .hasSize(60)
+                .allMatch(entry -> entry.value().equals(large));
+    }
+
+    @Test
     void M10_aKilledStatementIsNoRefusalOfSharing() {
         AtomicBoolean isKilled = new AtomicBoolean();
         DataSource source = HookedDataSource.of(database.source(), (connection, sql, statement) -> {
@@ -246,12 +294,12 @@ class SharedStatementsTest extends InBusyClient {
 
     @Test
     void theOptionOfAUrlSurvivesACopy_andDoesNotReachTheDriver() {
-        assertThat(MySqlConfig.of("mysql://app@db/shop").shareStatements()).isFalse();
+        assertThat(MySqlConfig.of("mysql://app@db/shop").shareStatements()).isTrue();
         for (String url : List.of("mysql://app@db/shop", "jdbc:mariadb://db/shop")) {
-            assertThat(MySqlConfig.of(url + "?share-statements=true").toBuilder()
+            assertThat(MySqlConfig.of(url + "?share-statements=false").toBuilder()
                             .build()
                             .shareStatements())
-                    .isTrue();
+                    .isFalse();
         }
         assertThat(MySqlUrl.parse("jdbc:mariadb://db/shop?share-statements=true", Map.of())
                         .target())

@@ -56,7 +56,8 @@ class SharedUpdateLocksTest {
                     MySqlConnection connection = open(pool);
                     Connection rival = DriverManager.getConnection(url);
                     Statement ofRival = rival.createStatement()) {
-                RowTable table = new RowTable(connection, new RowTable.Location(database, /* isGalera= */ false));
+                RowTable table =
+                        new RowTable(connection, ServerInspection.of(connection).location(database), new TableAge());
                 rival.setAutoCommit(false);
                 ofRival.execute("UPDATE claviger SET stamp = 2 WHERE id = 'b'");
                 table.writeAll(changes(table, "a", "c", "d"));

@@ -43,7 +43,8 @@ class StoredFormatTest {
     }
 
     private static LockRow rowAt(int seconds, byte @Nullable [] state) {
-        ControlRow control = new ControlRow(START_MICROS + seconds * 1_000_000L, 1, true, 1, false, 30, 0);
+        ControlRow control = new ControlRow(
+                START_MICROS + seconds * 1_000_000L, 1, true, false, 1, false, 30, 0, 0, TableAge.UNKNOWN);
         return new LockRow(new Row(LockRow.id(NAME), 1, 0, 0, state, control));
     }
 

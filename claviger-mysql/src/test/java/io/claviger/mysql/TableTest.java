@@ -8,6 +8,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.LossReason;
+import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.kv.KeyValueStore;
@@ -209,6 +210,21 @@ class TableTest extends InVirtualDatabase {
         database.jump(Duration.ofSeconds(1));
         assertThat(client.lock("x").tryAcquire()).isEmpty();
         assertThat(statements).containsExactly("SELECT", "INSERT", "UPDATE", "SELECT");
+    }
+
+    @Test
+    void K3_aHolderWritesWithoutReadingItsLockButNotAfterARevocation() {
+        AtomicInteger reads = new AtomicInteger();
+        LockClient client = counting(reads);
+        Lease lease = takeAndSettle(client.lock("x"));
+        reads.set(0);
+        client.keyValues().ifHolding(lease).put("k", Value.text("held"));
+        assertThat(reads).hasValue(1);
+
+        sql("DELETE FROM claviger WHERE id = 'Lx'");
+        assertThatThrownBy(() -> client.keyValues().ifHolding(lease).put("k", Value.text("lost")))
+                .isInstanceOf(NotHoldingException.class);
+        assertThat(a.keyValues().get("k").orElseThrow().value()).isEqualTo(Value.text("held"));
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.claviger.postgresql;
 import io.claviger.client.internal.jdbc.ConnectionSource;
 import io.claviger.client.internal.jdbc.PoolEviction;
 import io.claviger.client.internal.jdbc.PooledConnectionReservation;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -1,11 +1,12 @@
 package io.claviger.postgresql;
 
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +95,7 @@ final class LibpqDefaults {
                             + String.join(" and ", chosen) + ". Write host, port and database into the URL");
         }
         options.keySet().retainAll(TLS.keySet());
-        return options;
+        return Collections.unmodifiableMap(options);
     }
 
     /** The driver's parser cannot be used: it drops a whole service for one option that only libpq knows. */

@@ -1,9 +1,9 @@
 package io.claviger.postgresql;
 
 import io.claviger.client.Connector.Ending;
-import io.claviger.internal.ConnectDetails;
-import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.RequiredModule;
+import io.claviger.internal.failure.ConnectDetails;
+import io.claviger.internal.failure.ConnectFailure;
+import io.claviger.internal.failure.RequiredModule;
 import io.claviger.tls.BadSecurityFileException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLException;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
@@ -201,9 +200,7 @@ final class PostgresErrorClassifier {
     }
 
     private static Ending ofConnection(Throwable failed) {
-        boolean isTls = false;
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            isTls |= cause instanceof SSLException;
             if (cause instanceof UnknownHostException) {
                 return new Ending(false, "unknown host", ConnectFailure.UNKNOWN_HOST);
             } else if (cause instanceof ConnectException) {
@@ -212,7 +209,7 @@ final class PostgresErrorClassifier {
                         "connection refused. Check the host and the port, and that PostgreSQL is running",
                         ConnectFailure.CONNECTION_REFUSED);
             } else if (cause instanceof BadSecurityFileException) {
-                return new Ending(true, line(cause) + RequiredModule.adviceForTls());
+                return new Ending(true, line(cause));
             } else if (cause instanceof CertificateException
                     && cause.getCause() instanceof CertPathValidatorException invalid
                     && (invalid.getReason() == BasicReason.REVOKED
@@ -224,15 +221,14 @@ final class PostgresErrorClassifier {
             } else if (cause instanceof CertificateException) {
                 return new Ending(
                         true,
-                        "the server's certificate is not trusted. Pass its CA with sslrootcert=FILE"
-                                + RequiredModule.adviceForTls(),
+                        "the server's certificate is not trusted. Pass its CA with sslrootcert=FILE",
                         ConnectFailure.UNTRUSTED_CERTIFICATE);
             }
         }
         String advice = state(failed).startsWith("08")
                 ? ". Check that PostgreSQL runs at this host and port, and that sslmode and sslrootcert fit it"
                 : "";
-        return new Ending(false, line(failed) + advice + (isTls ? RequiredModule.adviceForTls() : ""));
+        return new Ending(false, line(failed) + advice);
     }
 
     /** Returns the first SQLSTATE of a failure or its causes; empty if there is none. */

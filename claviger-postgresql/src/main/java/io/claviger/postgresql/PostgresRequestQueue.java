@@ -1,7 +1,7 @@
 package io.claviger.postgresql;
 
 import io.claviger.engine.Command;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Request;
 import java.util.ArrayDeque;

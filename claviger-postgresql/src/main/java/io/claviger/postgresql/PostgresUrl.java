@@ -1,8 +1,8 @@
 package io.claviger.postgresql;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.UrlOptions;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.UrlOptions;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -106,6 +106,15 @@ record PostgresUrl(
                 throw invalid("host= or port= contradicts the port behind the host. Name each only once");
             }
             complete(values, "service", environment.getOrDefault("PGSERVICE", ""));
+        }
+        if (!jdbc
+                && written.contains(",")
+                && written.equals(values.get("host"))
+                && !values.containsKey("port")
+                && PORT.matcher(written).results().count() < written.split(",", -1).length
+                && !environment.getOrDefault("PGPORT", "").matches("(5432)?")) {
+            throw invalid(
+                    "psql ignores PGPORT in a list of hosts, but older clients use it. Write a port behind each host");
         }
         LibpqDefaults.ofService(values, !ports.isEmpty(), environment)
                 .forEach((name, value) -> complete(values, name, value));

@@ -1,6 +1,6 @@
 package io.claviger.postgresql;
 
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.KeyStoreFactory;
 import io.claviger.tls.PemFile;
@@ -92,9 +92,7 @@ final class TlsClientKeyLoader {
         }
         try {
             var key = new EncryptedPrivateKeyInfo(Base64.getMimeDecoder().decode(encrypted.group(1)));
-            // Java 17 has the name of a PBES2 cipher only in its parameters.
-            String algorithm =
-                    key.getAlgName().equals("PBES2") ? key.getAlgParameters().toString() : key.getAlgName();
+            String algorithm = key.getAlgName();
             Cipher cipher = Cipher.getInstance(algorithm);
             cipher.init(
                     Cipher.DECRYPT_MODE,

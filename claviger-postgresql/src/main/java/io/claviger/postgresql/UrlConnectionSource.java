@@ -2,7 +2,7 @@ package io.claviger.postgresql;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.internal.jdbc.ConnectionSource;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.tls.PasswordFileReader;
 import java.net.InetAddress;
 import java.net.URLEncoder;

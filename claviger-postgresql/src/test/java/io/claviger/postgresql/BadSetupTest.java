@@ -9,7 +9,7 @@ import io.claviger.RejectedException;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Grants;
 import io.claviger.client.RemoteAdmin.Urgency;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.kv.Value;
 import io.claviger.testkit.internal.FreePorts;
 import java.lang.reflect.Proxy;

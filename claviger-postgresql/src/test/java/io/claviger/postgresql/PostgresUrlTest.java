@@ -51,7 +51,6 @@ class PostgresUrlTest {
     void takesWhatTheUrlLacksFromTheEnvironment() {
         Map<String, String> environment = Map.of("PGHOST", "h", "PGPORT", "7", "PGUSER", "u", "PGDATABASE", "d");
         assertThat(PostgresUrl.parse("postgresql://", environment)).hasToString("postgresql://u@h:7/d");
-        assertThat(PostgresUrl.parse("postgresql://a,b", environment)).hasToString("postgresql://u@a:7,b:7/d");
         assertThat(PostgresUrl.parse("postgresql://a@b:1/c", environment)).hasToString("postgresql://a@b:1/c");
     }
 
@@ -137,5 +136,19 @@ class PostgresUrlTest {
                 .containsEntry("cloudSqlInstance", "p:r:i");
         assertThatThrownBy(() -> PostgresUrl.parse("jdbc:postgresql://db/shop?shema=x", Map.of()))
                 .hasMessageContaining("'shema' is unknown");
+    }
+
+    @Test
+    void P10_aListOfHostsThatWouldTakeItsPortsFromTheEnvironmentIsRefused() {
+        assertThatThrownBy(() -> PostgresUrl.parse("postgresql://a:1,b/db", Map.of("PGPORT", "6432")))
+                .hasMessageContaining("Write a port behind each host");
+        for (String url : List.of("a:1,b:2/db", "a,b/db?port=1", "a/db", "/db?host=a,b")) {
+            assertThat(PostgresUrl.parse("postgresql://" + url, Map.of("PGPORT", "6432"))
+                            .hosts())
+                    .isNotEmpty();
+        }
+        assertThat(PostgresUrl.parse("postgresql://a,b/db", Map.of("PGPORT", "5432"))
+                        .hosts())
+                .hasSize(2);
     }
 }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.UnavailableException;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.nio.file.Path;
@@ -151,5 +151,20 @@ class RecoveryTest {
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining(advice)
                 .matches(failure -> ConnectFailure.of(failure) == reason);
+    }
+
+    @Test
+    void P3_aCrashWithoutFsyncStartsThePause_butARestartDoesNot() throws Exception {
+        try (TestPostgres server = TestPostgres.start()) {
+            String schema = server.install();
+            server.sql("ALTER SYSTEM SET fsync = off");
+            String pause = "SELECT " + schema + ".recover() IS ";
+            server.awaitTrue(pause + "NULL");
+            server.control("restart");
+            assertThat(server.sql(pause + "NULL")).isEqualTo("t");
+            server.control("crash");
+            server.control("restart");
+            assertThat(server.sql(pause + "NULL")).isEqualTo("f");
+        }
     }
 }

@@ -7,7 +7,7 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.kv.Value;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import io.claviger.testkit.Effort;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

@@ -1,8 +1,8 @@
 package io.claviger.server;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.ServerListParser;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.ServerListParser;
+import io.claviger.internal.text.StrayCharacters;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -85,15 +85,9 @@ public record ClusterConfig(
         }
     }
 
-    /** Creates the settings with the default election timeout. */
+    /** Creates the settings of a node that listens on its own entry in {@code members}, with the default election timeout. */
     public ClusterConfig(String node, Map<String, ServerAddress> members, Optional<NodeTls> tls) {
-        this(node, members, tls, DEFAULT_ELECTION_TIMEOUT);
-    }
-
-    /** Creates the settings of a node that listens on its own entry in {@code members}. */
-    public ClusterConfig(
-            String node, Map<String, ServerAddress> members, Optional<NodeTls> tls, Duration electionTimeout) {
-        this(node, members, tls, electionTimeout, Optional.empty());
+        this(node, members, tls, DEFAULT_ELECTION_TIMEOUT, Optional.empty());
     }
 
     /** Returns these settings for a node that listens on another address than the others use, as behind NAT. */

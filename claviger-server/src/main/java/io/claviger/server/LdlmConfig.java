@@ -45,22 +45,6 @@ public record LdlmConfig(
         atLeast(MILLISECOND, keepAliveWithin, "the keepalive timeout");
     }
 
-    /**
-     * Creates settings with the defaults for a restart.
-     *
-     * @throws IllegalArgumentException if a duration is too short
-     */
-    public LdlmConfig(
-            boolean keepOnDisconnect, Duration restSessionIdle, Duration keepAliveEvery, Duration keepAliveWithin) {
-        this(
-                keepOnDisconnect,
-                DEFAULT.keepOnRestart,
-                DEFAULT.leaseAfterRestart,
-                restSessionIdle,
-                keepAliveEvery,
-                keepAliveWithin);
-    }
-
     /** Returns the same settings, but with this value of {@link #keepOnDisconnect()}. */
     public LdlmConfig withKeepOnDisconnect(boolean keep) {
         return new LdlmConfig(keep, keepOnRestart, leaseAfterRestart, restSessionIdle, keepAliveEvery, keepAliveWithin);

@@ -82,38 +82,6 @@ public record ServerConfig(
         }
     }
 
-    /**
-     * Creates the settings of a single server that accepts the native protocol, keeps its state in memory, and has no
-     * console.
-     *
-     * @throws IllegalArgumentException if a number is out of range
-     */
-    public ServerConfig(
-            ListenAddress text,
-            ListenAddress grpc,
-            ListenAddress http,
-            Optional<SocketConfig> socket,
-            boolean allowShutdown,
-            LdlmConfig ldlm,
-            int maxConnections,
-            int eventLoops,
-            Security security) {
-        this(
-                text,
-                true,
-                grpc,
-                http,
-                false,
-                socket,
-                Optional.empty(),
-                Optional.empty(),
-                allowShutdown,
-                ldlm,
-                maxConnections,
-                eventLoops,
-                security);
-    }
-
     /** Returns a builder with all defaults. */
     public static Builder builder() {
         return new Builder();

@@ -21,6 +21,9 @@ final class HandOffHoldStrategy implements LockHoldStrategy {
     private final LockedJobMonitor job;
     private volatile String ticket;
 
+    /** When the lock ends by itself. A paused process may continue after that, before its timer has run. */
+    private volatile long endNanos;
+
     /** Whether the timer or the job has begun to end the lock. Only one of them can adopt it. */
     private final AtomicBoolean ending = new AtomicBoolean();
 
@@ -34,6 +37,7 @@ final class HandOffHoldStrategy implements LockHoldStrategy {
     HandOffHoldStrategy(LockClient client, Lease lease, Duration atMost, LockedJobMonitor job) {
         this.client = client;
         this.job = job;
+        this.endNanos = now() + atMost.toNanos();
         try {
             this.ticket = LockHoldStrategy.park(lease, atMost);
         } catch (RuntimeException failed) {
@@ -45,7 +49,9 @@ final class HandOffHoldStrategy implements LockHoldStrategy {
     @Override
     public boolean extend(Duration atMost) {
         try {
+            long end = now() + atMost.toNanos();
             ticket = LockHoldStrategy.park(client.adopt(ticket), atMost);
+            endNanos = end;
             return true;
         } catch (ClavigerException failed) {
             job.failed("extend", failed);
@@ -61,6 +67,18 @@ final class HandOffHoldStrategy implements LockHoldStrategy {
                     .thenCompose(Lease::releaseAsync)
                     .whenComplete((released, endsByItself) -> ended.complete(null));
         }
+    }
+
+    /** Without a session, the job cannot know what has happened to its lock after that time. */
+    @Override
+    public void beforeCommit() {
+        if (now() - endNanos >= 0) {
+            throw job.expired();
+        }
+    }
+
+    private long now() {
+        return client.backend().time().nanoTime();
     }
 
     @Override

@@ -15,6 +15,9 @@ interface LockHoldStrategy {
     /** Releases the lock without blocking, because {@code lockAtMostFor} has passed. */
     void expire();
 
+    /** Throws a {@link io.claviger.LeaseLostException} if another holder may have had the lock since the job began. */
+    void beforeCommit();
+
     /** Releases the lock. If {@code rest} is positive, the lock stays taken for that time. */
     void release(Duration rest);
 

@@ -3,14 +3,17 @@ package io.claviger.shedlock;
 import io.claviger.ClavigerException;
 import io.claviger.CurrentLeases;
 import io.claviger.Lease;
+import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import net.javacrumbs.shedlock.core.LockingTaskExecutor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Monitors the job under one lock, from the grant to the unlock. If the lock is lost, it interrupts the job and warns
- * once.
+ * once. It also keeps the job from committing.
  */
 final class LockedJobMonitor {
     private static final System.Logger LOG = System.getLogger("io.claviger.shedlock");
@@ -32,6 +35,9 @@ final class LockedJobMonitor {
     private final AtomicBoolean warned = new AtomicBoolean();
     private final int interruptedBefore;
 
+    /** Null if the job's transactions are not checked. */
+    private volatile @Nullable JobCommitGuard guard;
+
     /** Guarded by the worker, like the field below. */
     private boolean running = true;
 
@@ -43,6 +49,27 @@ final class LockedJobMonitor {
         synchronized (worker) {
             this.interruptedBefore = worker.interrupted;
         }
+    }
+
+    /** Runs a check before each commit of this thread, until the job ends. */
+    void guardCommits(Lease lease, Runnable check) {
+        if (JobCommitGuard.isNeeded()) {
+            JobCommitGuard added = new JobCommitGuard(lease, check);
+            added.add();
+            guard = added;
+        }
+    }
+
+    boolean guardsCommits() {
+        return guard != null;
+    }
+
+    /** Returns the exception for a commit after {@code lockAtMostFor}. */
+    LeaseLostException expired() {
+        return new LeaseLostException(
+                name,
+                LossReason.EXPIRED,
+                "the job has outlasted lockAtMostFor, and another node may have run it since. Increase lockAtMostFor");
     }
 
     /** Interrupts the job if it still runs, and warns. */
@@ -86,6 +113,7 @@ final class LockedJobMonitor {
 
     /** Ends the job, and clears its interrupt. The interrupt stays if work around the job has lost its lock too. */
     void end() {
+        Optional.ofNullable(guard).ifPresent(JobCommitGuard::end);
         boolean othersHold = CurrentLeases.get().stream().allMatch(Lease::isValid);
         synchronized (worker) {
             running = false;

@@ -3,21 +3,43 @@ package io.claviger.shedlock;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
+import io.claviger.LockClient;
+import io.claviger.spi.TimeSource;
 import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Holds a lock in the session of its client, so that the lock ends with that session. */
 final class SessionHoldStrategy implements LockHoldStrategy {
-    private final Lease lease;
+    private final LockClient client;
+    private final Duration atMost;
     private final LockedJobMonitor job;
 
-    SessionHoldStrategy(Lease lease, LockedJobMonitor job) {
+    /** False while some nodes may have only another provider. */
+    private final boolean seesAllHolders;
+
+    /** The first lease, or the one with which the job has taken its lock back. */
+    private volatile Lease lease;
+
+    /** Guarded by this, like the field below. Null unless the lease was released under a guarded job. */
+    private @Nullable SuccessorWatch successors;
+
+    private boolean ended;
+
+    /** Ends a lease that was taken back. */
+    private volatile TimeSource.Timer timer = () -> {};
+
+    SessionHoldStrategy(LockClient client, Lease lease, Duration atMost, LockedJobMonitor job, boolean seesAllHolders) {
+        this.seesAllHolders = seesAllHolders;
+        this.client = client;
         this.lease = lease;
+        this.atMost = atMost;
         this.job = job;
         lease.onLost(job::lost);
     }
 
     @Override
-    public boolean extend(Duration atMost) {
+    public boolean extend(Duration longer) {
         try {
             lease.checkpoint();
             return true;
@@ -30,12 +52,37 @@ final class SessionHoldStrategy implements LockHoldStrategy {
     }
 
     @Override
-    public void expire() {
-        lease.releaseAsync();
+    public synchronized void expire() {
+        if (seesAllHolders && job.guardsCommits() && !ended && lease.isValid()) {
+            successors = SuccessorWatch.release(client, lease);
+        } else {
+            lease.releaseAsync();
+        }
+    }
+
+    @Override
+    public void beforeCommit() {
+        try {
+            lease.checkpoint();
+        } catch (IllegalStateException released) {
+            // The commit needs the lock, or a successor could begin to read before it.
+            lease = successors().flatMap(SuccessorWatch::takeBack).orElseThrow(job::expired);
+            lease.onLost(job::lost);
+            timer = client.backend().time().schedule(this::expire, atMost.toNanos());
+        }
+    }
+
+    private synchronized Optional<SuccessorWatch> successors() {
+        return Optional.ofNullable(successors);
     }
 
     @Override
     public void release(Duration rest) {
+        synchronized (this) {
+            ended = true;
+        }
+        timer.cancel();
+        successors().ifPresent(SuccessorWatch::close);
         try {
             LockHoldStrategy.end(lease, rest);
         } catch (LeaseLostException lost) {

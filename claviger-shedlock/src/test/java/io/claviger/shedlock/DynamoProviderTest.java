@@ -9,8 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 
 @Tag("full") // the emulator needs some time for hundreds of grants
+@Timeout(240) // ShedLock's fuzz test makes thousands of calls to the emulator, which takes a minute on a busy machine.
 class DynamoProviderTest extends ProviderContract {
     private static @Nullable AwsSettings settings;
 

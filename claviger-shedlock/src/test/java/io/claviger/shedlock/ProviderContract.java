@@ -2,6 +2,7 @@ package io.claviger.shedlock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import java.time.Duration;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
@@ -40,6 +41,18 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
     @Test
     public void shouldTimeout() throws InterruptedException {
         doTestTimeout(Duration.ofMillis(500));
+    }
+
+    @Test
+    void anExpiredLockCanBeTakenBackUnlessItHasASuccessor() throws InterruptedException {
+        Lease first = client.lock("overdue").acquire();
+        Lease second = SuccessorWatch.release(client, first).takeBack().orElseThrow();
+        SuccessorWatch watch = SuccessorWatch.release(client, second);
+        try (Lease successor = client.lock("overdue").acquire()) {
+            assertThat(watch.takeBack()).isEmpty();
+            assertThat(successor.isValid()).isTrue();
+        }
+        assertThat(watch.takeBack()).isEmpty();
     }
 
     @Override

@@ -18,6 +18,8 @@ import io.github.resilience4j.spring6.retry.configure.RetryConfigurationProperti
 import io.github.resilience4j.spring6.spelresolver.SpelResolver;
 import jakarta.annotation.security.RolesAllowed;
 import jakarta.validation.ConstraintViolationException;
+import jakarta.validation.Valid;
+import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.constraints.NotBlank;
 import jakarta.validation.constraints.Positive;
 import java.time.Duration;
@@ -152,7 +154,7 @@ class AdviceOrderPostProcessorTest {
 
     static class Frozen {
         @PreAuthorize("hasRole('BILLING')")
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "send/{#key}")
         public String send(String key) {
             return "receipt";
         }
@@ -177,35 +179,43 @@ class AdviceOrderPostProcessorTest {
         }
     }
 
+    /** The previous holder spends it while a call waits. */
+    static class Balance {
+        @AssertTrue
+        public boolean isCovered() {
+            return !isHeld();
+        }
+    }
+
     @Validated
     static class Billing {
         @PreAuthorize("hasRole('BILLING')")
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "preAuthorized/{#key}")
         @Transactional
         public String preAuthorized(String key) {
             return "receipt";
         }
 
         @Secured("ROLE_BILLING")
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "secured/{#key}")
         public String secured(String key) {
             return "receipt";
         }
 
         @RolesAllowed("BILLING")
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "rolesAllowed/{#key}")
         public String rolesAllowed(String key) {
             return "receipt";
         }
 
         @PostAuthorize("returnObject == authentication.name")
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "owner/{#key}")
         public String owner(String key) {
             return "BILLING";
         }
 
         @PostAuthorize("returnObject == authentication.name")
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "ownerInTransaction/{#key}")
         @Transactional
         public String ownerInTransaction(String key, Runnable work) {
             work.run();
@@ -224,18 +234,18 @@ class AdviceOrderPostProcessorTest {
             return "text";
         }
 
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "pay/{#key}")
         public String pay(String key, @Positive int cents) {
             return "paid";
         }
 
         @NotBlank
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "echo/{#key}")
         public String echo(String key, String result) {
             return result;
         }
 
-        @Locked(value = NAME, once = "{#key}")
+        @Locked(value = NAME, once = "audited/{#key}")
         public String audited(String key) {
             return "ran";
         }
@@ -256,20 +266,20 @@ class AdviceOrderPostProcessorTest {
         public void busyWithResilience4j() {}
 
         @Retryable(includes = RuntimeException.class, delay = 1)
-        @Locked(value = NAME, once = "{#key}", attempts = 1)
+        @Locked(value = NAME, once = "flaky/{#key}", attempts = 1)
         @Transactional
         public void flaky(String key, Runnable work) {
             work.run();
         }
 
         @org.springframework.retry.annotation.Retryable(backoff = @Backoff(1))
-        @Locked(value = NAME, once = "{#key}", attempts = 1)
+        @Locked(value = NAME, once = "flakyWithSpringRetry/{#key}", attempts = 1)
         public void flakyWithSpringRetry(String key, Runnable work) {
             work.run();
         }
 
         @Retry(name = "any")
-        @Locked(value = NAME, once = "{#key}", attempts = 1)
+        @Locked(value = NAME, once = "flakyWithResilience4j/{#key}", attempts = 1)
         public void flakyWithResilience4j(String key, Runnable work) {
             work.run();
         }
@@ -281,6 +291,13 @@ class AdviceOrderPostProcessorTest {
         public List<String> rates() {
             return callers();
         }
+
+        @PreAuthorize("#isOpen.get()")
+        @Locked(NAME)
+        public void ifOpen(Supplier<Boolean> isOpen) {}
+
+        @Locked(NAME)
+        public void ifCovered(@Valid Balance balance) {}
 
         @PreAuthorize("hasRole('BILLING')")
         public void unlocked(@Positive int cents) {}
@@ -303,7 +320,9 @@ class AdviceOrderPostProcessorTest {
     }
 
     private static Optional<JobRun> run(String key) {
-        return JobRuns.of(CLIENT).get(NAME, key);
+        return JobRuns.of(CLIENT).last(NAME, 99).stream()
+                .filter(run -> run.key().endsWith(key))
+                .findAny();
     }
 
     private static void whileTaken(Runnable calls) {
@@ -386,6 +405,14 @@ class AdviceOrderPostProcessorTest {
         assertThat(run(key)).isEmpty();
         assertThat(billing.pay(key, 1)).isEqualTo("paid");
         assertThatThrownBy(() -> billing.pay(key, -1)).isInstanceOf(ConstraintViolationException.class);
+    }
+
+    @Test
+    void S20_checksSeeWhatHasChangedDuringTheWait() {
+        as("GUEST");
+        billing.ifOpen(() -> true);
+        assertThatThrownBy(() -> billing.ifOpen(() -> !isHeld())).isInstanceOf(AccessDeniedException.class);
+        assertThatThrownBy(() -> billing.ifCovered(new Balance())).isInstanceOf(ConstraintViolationException.class);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.LossReason;
-import io.claviger.internal.CandidateActorNames;
+import io.claviger.internal.text.CandidateActorNames;
 import io.claviger.test.TestLocks;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;

@@ -111,6 +111,24 @@ class ComposedAnnotationTest {
         }
     }
 
+    @Locked("order")
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface ByConvention {
+        String maxWait() default "5s";
+    }
+
+    static class Ambiguous {
+        @ByConvention
+        public void charge() {}
+    }
+
+    @Test
+    void aMemberWithTheNameOfOneOfLockedNeedsAnAlias() {
+        assertThatThrownBy(() -> LockedBeans.start(client, Ambiguous.class))
+                .hasStackTraceContaining("@ByConvention, whose member 'maxWait'")
+                .hasStackTraceContaining("@AliasFor(annotation = Locked.class)");
+    }
+
     @Test
     void aLockThatWouldBeIgnoredIsRefused() {
         assertThatThrownBy(() -> LockedBeans.start(client, Twice.class))

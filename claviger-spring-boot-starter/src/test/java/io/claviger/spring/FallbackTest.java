@@ -2,21 +2,21 @@ package io.claviger.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.LockClient;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobRuns;
 import io.claviger.test.TestLocks;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import reactor.core.publisher.Mono;
 
-/** Tests the warning about advice that turns a failed job into a success. */
-@ExtendWith(OutputCaptureExtension.class)
+/** Tests that advice cannot turn a failed job into a success. */
 class FallbackTest {
     static class Reports {
         private int tries;
@@ -55,11 +55,12 @@ class FallbackTest {
     }
 
     @Test
-    void onlyAFailureOfTheLastTryCausesIt(CapturedOutput log) {
-        try (var context = LockedBeans.start(new TestLocks().client(), Reports.class)) {
+    void onlyTheLastTryDecides() {
+        LockClient client = new TestLocks().client();
+        try (var context = LockedBeans.start(client, Reports.class)) {
             Reports reports = context.getBean(Reports.class);
             Advised proxy = (Advised) reports;
-            proxy.addAdvice(proxy.getAdvisorCount() - 1, (MethodInterceptor) FallbackTest::retryAndRecover);
+            proxy.addAdvice(proxy.getAdvisorCount() - 2, (MethodInterceptor) FallbackTest::retryAndRecover);
             reports.blocking(1);
             reports.blocking(9);
             CompletableFuture<String> work = new CompletableFuture<>();
@@ -67,11 +68,10 @@ class FallbackTest {
             work.completeExceptionally(new ArithmeticException());
             result.join();
             reports.mono().block();
+            assertThat(Stream.of("blocking/1", "blocking/9", "future", "mono"))
+                    .map(job -> JobRuns.of(client).get(job, "v1").orElseThrow().state())
+                    .containsExactly(
+                            JobRun.State.SUCCEEDED, JobRun.State.FAILED, JobRun.State.FAILED, JobRun.State.FAILED);
         }
-        assertThat(log.getAll()
-                        .lines()
-                        .filter(line -> line.contains("counts as a success"))
-                        .map(line -> line.split("'", -1)[1]))
-                .containsExactly("blocking/9", "future", "mono");
     }
 }

@@ -7,23 +7,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Tests the futures that one transaction or one locked caller starts under a limit. */
-@ExtendWith(OutputCaptureExtension.class)
+/** Tests the futures that one transaction or one locked caller starts. */
 class FuturePermitsTest extends WithReceipts {
     private final ApplicationContextRunner api = bare.withBean(Api.class).withPropertyValues("api.limit=2");
-    private final ApplicationContextRunner perFuture = api.withPropertyValues("claviger.permit-per-future=true");
 
     static class Api {
         @Locked(value = "api", limitString = "${api.limit}", maxWait = "${api.wait:0s}")
         public CompletableFuture<Void> start(CompletableFuture<Void> work) {
+            return work;
+        }
+
+        @Locked(value = "order", maxWait = "0s")
+        public CompletableFuture<Void> alone(CompletableFuture<Void> work) {
             return work;
         }
 
@@ -38,30 +38,43 @@ class FuturePermitsTest extends WithReceipts {
     }
 
     @Test
-    void byDefaultTheyShareAPermit_andTooManyCauseOneWarning(CapturedOutput log) {
+    void withoutTheSettingTheyShareAPermit() {
+        api.withPropertyValues("claviger.permit-per-future=false")
+                .run(context -> inTransaction(() -> {
+                    Api bean = context.getBean(Api.class);
+                    for (int open = 1; open <= 4; open++) {
+                        var unused = CompletableFuture.allOf(
+                                bean.start(new CompletableFuture<>()), bean.alone(new CompletableFuture<>()));
+                    }
+                    assertThat(client.holders("api")).hasSize(1);
+                }));
+    }
+
+    @Test
+    void underAnExclusiveLockTheyTakeTurns_andTheTransactionKeepsTheLock() {
         api.run(context -> inTransaction(() -> {
             Api bean = context.getBean(Api.class);
-            for (int i = 0; i < 5; i++) {
-                bean.start(CompletableFuture.completedFuture(null)).join();
-            }
-            for (int open = 1; open <= 4; open++) {
-                var unused = bean.start(new CompletableFuture<>());
-                assertThat(log.getAll().contains("open futures")).isEqualTo(open > 2);
-            }
-            assertThat(client.holders("api")).hasSize(1);
+            CompletableFuture<Void> work = new CompletableFuture<>();
+            CompletableFuture<Void> first = bean.alone(work);
+            assertThatThrownBy(() -> bean.alone(work)).isInstanceOf(LockBusyException.class);
+            work.complete(null);
+            first.join();
+            bean.alone(work).join();
+            assertThat(client.holders("order")).hasSize(1);
         }));
-        assertThat(log.getAll()).containsOnlyOnce("claviger.permit-per-future=true");
+        assertThat(client.holders("order")).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void withTheSettingTheLimitIsExact(boolean isCallerLocked) {
-        perFuture.run(context -> {
+    void theLimitIsExact(boolean isCallerLocked) {
+        api.run(context -> {
             Api bean = context.getBean(Api.class);
             Runnable calls = () -> {
                 for (int round = 0; round < 2; round++) {
                     CompletableFuture<Void> work = new CompletableFuture<>();
-                    CompletableFuture<Void> both = CompletableFuture.allOf(bean.start(work), bean.start(work));
+                    var first = bean.start(work);
+                    CompletableFuture<Void> both = CompletableFuture.allOf(first, bean.start(work));
                     assertThatThrownBy(() -> bean.start(work)).isInstanceOf(LockBusyException.class);
                     work.complete(null);
                     both.join();
@@ -75,7 +88,7 @@ class FuturePermitsTest extends WithReceipts {
 
     @Test
     void aCallerWithTheOnlyPermitStartsOneFutureAfterTheOther() {
-        perFuture.withPropertyValues("api.limit=1", "api.wait=").run(context -> {
+        api.withPropertyValues("api.limit=1", "api.wait=").run(context -> {
             Api bean = context.getBean(Api.class);
             CompletableFuture<Void> first = new CompletableFuture<>();
             AtomicInteger started = new AtomicInteger();

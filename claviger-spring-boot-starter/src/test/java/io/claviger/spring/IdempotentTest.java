@@ -81,7 +81,7 @@ class IdempotentTest extends WithReceipts {
             return new Visit(id, booking.pet());
         }
 
-        @Idempotent(value = "invoice/{#key}", maxWait = "0s")
+        @Idempotent(value = "invoice/{#key}", request = "null", maxWait = "0s")
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public List<String> charge(int key, Callable<List<String>> rest) throws Exception {
             insert();
@@ -274,7 +274,7 @@ class IdempotentTest extends WithReceipts {
             assertThat(direct.queryForList(rows)).isEqualTo(written);
             assertThat(call.call()).isEqualTo(new Visit(1, "leo"));
             for (String later : List.of(
-                    "idempotent-2 -\n{}",
+                    "idempotent-3 -\n{}",
                     "idempotent-1 -\n{\"id\":[]}",
                     "idempotent-1 -\n{\"id\":1,\"animal\":\"leo\"}")) {
                 direct.update("UPDATE claviger_receipt SET result = STRINGTOUTF8(?)", later);
@@ -323,7 +323,7 @@ class IdempotentTest extends WithReceipts {
                     assertThat(charges()).isEqualTo(4);
                 });
         shop.withBean(TaskManagementConfigUtils.ASYNC_EXECUTION_ASPECT_BEAN_NAME, Object.class, Object::new)
-                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("@Async would move its work"));
+                .run(context -> assertThat(context).getFailure().hasStackTraceContaining("AspectJ moves its work"));
     }
 
     @Test
@@ -359,9 +359,20 @@ class IdempotentTest extends WithReceipts {
                 });
     }
 
+    @Test
+    void O33_aCallThatChoosesItsTenantTooLateRollsBack() {
+        direct.execute("CREATE SCHEMA north; SET SCHEMA north; CREATE TABLE charge (id int)");
+        direct.execute("CREATE TABLE claviger_receipt AS SELECT * FROM public.claviger_receipt; SET SCHEMA public");
+        JdbcTemplate work = new JdbcTemplate(faulty);
+        shop.run(context -> assertThatThrownBy(() ->
+                        book(context, "leo", () -> work.execute("SET SCHEMA north; INSERT INTO charge VALUES (7)")))
+                .hasMessageContaining("Choose the tenant before the call"));
+        assertThat(direct.queryForList("SELECT id FROM north.charge")).isEmpty();
+    }
+
     @EnableMethodSecurity
     static class Secured {
-        @Idempotent("secret/{#key}")
+        @Idempotent(value = "secret/{#key}", request = "null")
         @PreAuthorize("#isAllowed")
         @Transactional
         public String read(int key, boolean isAllowed) {
@@ -388,11 +399,12 @@ class IdempotentTest extends WithReceipts {
     }
 
     @Test
-    void twoMethodsWithOneTemplateCauseAWarning(CapturedOutput log) {
-        shop.withBean(Twins.class).run(context -> assertThat(context).hasNotFailed());
-        assertThat(log.getAll())
-                .containsOnlyOnce("share their idempotency keys")
-                .contains("Twins.refund", "Shop.charge");
+    void twoMethodsWithOneTemplateAreRefused() {
+        shop.withBean(Twins.class)
+                .run(context -> assertThat(LockedBeans.mistakes(context.getStartupFailure()))
+                        .singleElement()
+                        .asString()
+                        .contains("share their idempotency keys", "Twins.refund", "Shop.charge"));
     }
 
     static class WithoutTransaction {
@@ -413,6 +425,23 @@ class IdempotentTest extends WithReceipts {
     static class Misspelled {
         @Idempotent(value = "a/{#key}", request = "#bod")
         public void run(int key, String body) {}
+    }
+
+    static class Uncompared {
+        @Idempotent("a/{#key}")
+        public void run(int key, long cents, String note) {}
+    }
+
+    static class KeyInRequest {
+        @Idempotent("a/{#visit.id}")
+        public int run(Visit visit) {
+            return visit.id();
+        }
+    }
+
+    static class WithoutRequest {
+        @Idempotent(value = "a/{#key}", ignore = "trace")
+        public void run(int key) {}
     }
 
     static class AlsoAJob {
@@ -439,6 +468,12 @@ class IdempotentTest extends WithReceipts {
                         "no expression",
                         Misspelled.class,
                         "no parameter #bod",
+                        Uncompared.class,
+                        "Write request = \"{#cents, #note}\"",
+                        KeyInRequest.class,
+                        "Write request = \"#visit\"",
+                        WithoutRequest.class,
+                        "but there is none",
                         AlsoAJob.class,
                         "two keys",
                         Controller.class,

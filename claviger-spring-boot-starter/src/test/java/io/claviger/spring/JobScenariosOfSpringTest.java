@@ -1,6 +1,7 @@
 package io.claviger.spring;
 
 import io.claviger.fixtures.server.JobScenarios;
+import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -24,14 +25,35 @@ class JobScenariosOfSpringTest extends JobScenarios {
             host.work();
         }
 
-        @Locked(value = NAME, once = "k", attempts = 1)
-        public void withOneAttempt() {
-            host.work();
-        }
-
         @Scheduled(cron = "-", zone = "${zone}")
         @Locked(value = NAME, oncePer = "day", maxWait = "${timeout}")
         public void daily() {
+            host.work();
+        }
+    }
+
+    static class WithOneAttempt extends CalledJobs {
+        WithOneAttempt(InProcessHost host) {
+            super(host);
+        }
+
+        @Override
+        @Locked(value = NAME, once = "k", attempts = 1)
+        public void keyed() {
+            super.keyed();
+        }
+    }
+
+    static class NightlyJob {
+        private final InProcessHost host;
+
+        NightlyJob(InProcessHost host) {
+            this.host = host;
+        }
+
+        @Scheduled(cron = "0 0 3 * * *", zone = "${zone}")
+        @Locked(value = NAME, oncePer = "schedule")
+        public void nightly() {
             host.work();
         }
     }
@@ -86,12 +108,15 @@ class JobScenariosOfSpringTest extends JobScenarios {
             return scheduler;
         });
         boolean isScheduled = start.has("daily") && !start.has("timeout");
-        context.register(isScheduled ? ScheduledJob.class : CalledJobs.class, ClavigerAutoConfiguration.class);
+        Class<?> called = "1".equals(start.options().get("attempts")) ? WithOneAttempt.class : CalledJobs.class;
+        Class<?> other = start.has("nightly") ? NightlyJob.class : called;
+        context.register(isScheduled ? ScheduledJob.class : other, ClavigerAutoConfiguration.class);
         context.refresh();
-        if (!isScheduled) {
+        if (start.has("nightly")) {
+            host.call(context.getBean(NightlyJob.class)::nightly);
+        } else if (!isScheduled) {
             CalledJobs jobs = context.getBean(CalledJobs.class);
-            boolean hasOneAttempt = "1".equals(start.options().get("attempts"));
-            host.call(start.has("daily") ? jobs::daily : hasOneAttempt ? jobs::withOneAttempt : jobs::keyed);
+            host.call(start.has("daily") ? jobs::daily : jobs::keyed);
         }
         return host;
     }

@@ -76,7 +76,7 @@ class LockFollowsWorkTest {
         }
 
         @Locked(NAME)
-        public Receipt receipt(Supplier<String> work) {
+        public CompletableFuture<String> receipt(Supplier<String> work) {
             Receipt receipt = new Receipt();
             receipt.completeAsync(work, THREADS);
             return receipt;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.CurrentLeases;
 import io.claviger.LockClient;
+import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
 import io.claviger.spring.internal.method.LockNameTemplate;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;

@@ -180,10 +180,6 @@ class LockedTest {
             return isHeld();
         }
 
-        public boolean holdsThroughThis() {
-            return holds();
-        }
-
         @Locked(value = NAME, skip = true, atLeast = "10m")
         public Optional<String> once() {
             return Optional.of("ran");
@@ -467,9 +463,8 @@ class LockedTest {
     }
 
     @Test
-    void aCallThroughThisIsNotLocked() {
+    void aMethodHoldsItsLock() {
         assertThat(orders.holds()).isTrue();
-        assertThat(orders.holdsThroughThis()).isFalse();
     }
 
     @Test

@@ -35,7 +35,7 @@ final class ManualScheduler extends ThreadPoolTaskScheduler {
 
     private ScheduledFuture<?> keep(Runnable task) {
         repeating.add(task);
-        return schedule(() -> {}, Instant.EPOCH);
+        return schedule(() -> {}, Instant.now().plus(Duration.ofDays(1)));
     }
 
     /** Starts the tasks of a method, and does not wait for them. */

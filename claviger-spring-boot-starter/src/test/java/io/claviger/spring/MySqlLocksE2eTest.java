@@ -1,7 +1,7 @@
 package io.claviger.spring;
 
 import static io.claviger.fixtures.Await.await;
-import static io.claviger.spring.DatabaseSettingsTest.assertRefused;
+import static io.claviger.spring.autoconfigure.DatabaseSettingsTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -51,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -94,7 +94,7 @@ class MySqlLocksE2eTest {
             this.database = database;
         }
 
-        @Idempotent("request/{#key}")
+        @Idempotent(value = "request/{#key}", request = "null")
         @Transactional
         public void request(int key, Runnable work) {
             work.run();
@@ -163,8 +163,8 @@ class MySqlLocksE2eTest {
     }
 
     private static Status health(ApplicationContext context) {
-        return Objects.requireNonNull(
-                        context.getBean(ClavigerHealthIndicator.class).health())
+        return Objects.requireNonNull(context.getBean("clavigerHealthIndicator", HealthIndicator.class)
+                        .health())
                 .getStatus();
     }
 
@@ -186,7 +186,10 @@ class MySqlLocksE2eTest {
         } finally {
             server.sql(database, "SET GLOBAL general_log = OFF");
         }
-        assertThat(server.sql(database, "SELECT COUNT(*) FROM mysql.general_log WHERE argument LIKE '%SKIP LOCKED'"))
+        assertThat(
+                        server.sql(
+                                database,
+                                "SELECT COUNT(*) FROM mysql.general_log WHERE argument LIKE '%f.id free%SKIP LOCKED%' AND argument NOT LIKE '%general_log%'"))
                 .isNotEqualTo("0");
     }
 
@@ -268,7 +271,7 @@ class MySqlLocksE2eTest {
 
     @ParameterizedTest
     @CsvSource({"false", "true"})
-    void O35_aSwallowedDeadlockFailsARequest_andAJobOnlyWarns(boolean isFenced) {
+    void O35_aSwallowedDeadlockRollsBackARequestAndAJob(boolean isFenced) {
         sql("CREATE TABLE account (id int PRIMARY KEY, paid int); INSERT INTO account VALUES (1, 0), (2, 0)");
         runner.withBean(Orders.class)
                 .withPropertyValues("claviger.fence=" + isFenced)
@@ -289,18 +292,45 @@ class MySqlLocksE2eTest {
                         larger.join();
                         pay.accept(2);
                     };
-                    assertThatThrownBy(() -> orders.request(1, colliding)).hasMessageContaining("has ended early");
+                    assertThatThrownBy(() -> orders.request(1, colliding)).hasMessageContaining("has undone");
                     assertThat(sql("SELECT SUM(paid) FROM account")).isEqualTo("0");
                     orders.request(1, () -> pay.accept(1));
-                    List<String> warnings = new ArrayList<>();
-                    Logger logger = Logger.getLogger("io.claviger.fence.Receipts");
-                    logger.setFilter(line -> warnings.add(line.getMessage()));
-                    orders.job(2, () -> pay.accept(1));
-                    orders.job(3, colliding);
-                    logger.setFilter(null);
-                    assertThat(warnings).singleElement().asString().contains("the key '3'", "has ended early");
-                    assertThat(sql("SELECT SUM(paid) FROM account")).isEqualTo("3");
+                    assertThatThrownBy(() -> orders.job(3, colliding)).hasMessageContaining("has undone");
+                    orders.job(3, () -> pay.accept(1));
+                    assertThat(sql("SELECT SUM(paid) FROM account")).isEqualTo("2");
+                    assertThat(sql("SELECT COUNT(*) FROM claviger_receipt")).isEqualTo("2");
                 });
+    }
+
+    @Test
+    void O35_workWithDdlGetsItsReceipt() {
+        runner.withBean(Orders.class).run(context -> {
+            JdbcClient work = context.getBean(JdbcClient.class);
+            Runnable rebuild = () -> {
+                work.sql("INSERT INTO charge VALUES (1)").update();
+                work.sql("TRUNCATE claviger_fence").update();
+            };
+            for (int call = 1; call <= 2; call++) {
+                context.getBean(Orders.class).request(1, rebuild);
+                context.getBean(Orders.class).job(1, rebuild);
+            }
+        });
+        assertThat(sql("SELECT COUNT(*) FROM charge")).isEqualTo("2");
+        assertThat(sql("SELECT COUNT(*) FROM claviger_receipt")).isEqualTo("2");
+    }
+
+    @Test
+    void aMissingPrivilegeForTheMarkerStopsTheStart() {
+        String user = "narrow_" + database;
+        sql("CREATE USER %1$s@'127.0.0.1'; GRANT SELECT, INSERT ON * TO %1$s@'127.0.0.1'".formatted(user));
+        withBothArtifacts
+                .withBean(Orders.class)
+                .withPropertyValues(
+                        "claviger.url=local:",
+                        "spring.datasource.url=jdbc:mariadb://127.0.0.1:" + server.port() + "/" + database + "?user="
+                                + user)
+                .run(context ->
+                        assertThat(context).getFailure().hasStackTraceContaining("GRANT DELETE ON claviger_receipt"));
     }
 
     @Test

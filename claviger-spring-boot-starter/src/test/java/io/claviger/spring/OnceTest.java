@@ -99,7 +99,7 @@ class OnceTest {
             work.run();
         }
 
-        @Locked(value = NAME, once = "{#key}", attempts = 1, mode = Locked.Mode.WRITE)
+        @Locked(value = NAME, once = "single/{#key}", attempts = 1, mode = Locked.Mode.WRITE)
         public void atMostOnce(String key, Runnable work) {
             work.run();
         }
@@ -114,23 +114,23 @@ class OnceTest {
             return result;
         }
 
-        @Locked(value = NAME, once = "a")
+        @Locked(value = NAME, once = "number")
         public Optional<Integer> number() {
             return Optional.of(7);
         }
 
-        @Locked(value = NAME, once = "a")
+        @Locked(value = NAME, once = "later")
         public CompletableFuture<String> later(CompletableFuture<String> work) {
             return work;
         }
 
-        @Locked(value = NAME, once = "a")
+        @Locked(value = NAME, once = "joining")
         @Transactional
         public void joining(Runnable work) {
             work.run();
         }
 
-        @Locked(value = NAME, once = "a")
+        @Locked(value = NAME, once = "independent")
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public void independent(Runnable work) {
             work.run();
@@ -191,7 +191,7 @@ class OnceTest {
     void O1_aLaterCallGetsTheTextOrAnEmptyResult() throws InterruptedException {
         assertThat(jobs.text("first")).isEqualTo("first");
         assertThat(jobs.text("second")).isEqualTo("first");
-        assertThat(jobs.later(new CompletableFuture<>())).isCompletedWithValue("first");
+        assertThat(jobs.number()).contains(7);
         assertThat(jobs.number()).isEmpty();
         assertThat(client.once(NAME, "a").call(attempt -> "third")).contains("first");
     }
@@ -277,9 +277,9 @@ class OnceTest {
         caller.executeWithoutResult(status -> {
             jobs.joining(count);
             others.add(waiting(() -> jobs.joining(count)));
-            assertThat(run("a").state()).isEqualTo(RUNNING);
+            assertThat(run("joining").state()).isEqualTo(RUNNING);
         });
-        assertThat(run("a").state()).isEqualTo(SUCCEEDED);
+        assertThat(run("joining").state()).isEqualTo(SUCCEEDED);
         others.get(0).join();
         assertThat(runs).hasValue(1);
     }
@@ -291,14 +291,14 @@ class OnceTest {
             jobs.run("b", count);
             status.setRollbackOnly();
         });
-        assertThat(List.of(run("a").state(), run("b").state())).containsOnly(FAILED);
+        assertThat(List.of(run("joining").state(), run("b").state())).containsOnly(FAILED);
         assertThat(isHeld()).isFalse();
     }
 
     @Test
     void O4_aRollbackWithoutAnExceptionIsAFailure() {
         jobs.joining(() -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly());
-        assertThat(run("a").state()).isEqualTo(FAILED);
+        assertThat(run("joining").state()).isEqualTo(FAILED);
     }
 
     @Test
@@ -311,11 +311,11 @@ class OnceTest {
                     }
                 });
         assertThatThrownBy(() -> jobs.joining(failingCommit)).hasMessage("no paper");
-        assertThat(run("a").state()).isEqualTo(FAILED);
+        assertThat(run("joining").state()).isEqualTo(FAILED);
         assertThatThrownBy(() -> caller.executeWithoutResult(status -> jobs.joining(failingCommit)))
                 .hasMessage("no paper");
-        assertThat(run("a").state()).isEqualTo(FAILED);
-        assertThat(run("a").attempts()).isEqualTo(2);
+        assertThat(run("joining").state()).isEqualTo(FAILED);
+        assertThat(run("joining").attempts()).isEqualTo(2);
     }
 
     @Test
@@ -376,9 +376,9 @@ class OnceTest {
     void O4_aFutureSucceedsWithItsWorkWhateverTheCallerDoes() {
         CompletableFuture<String> work = new CompletableFuture<>();
         jobs.later(work).cancel(true);
-        assertThat(run("a").state()).isEqualTo(RUNNING);
+        assertThat(run("later").state()).isEqualTo(RUNNING);
         work.complete("sent");
-        assertThat(jobs.text("second")).isEqualTo("sent");
+        assertThat(jobs.later(new CompletableFuture<>())).isCompletedWithValue("sent");
     }
 
     @Test
@@ -387,11 +387,11 @@ class OnceTest {
         CompletableFuture<String> result = jobs.later(work);
         work.cancel(true);
         assertThatThrownBy(result::join).isInstanceOf(CancellationException.class);
-        assertThat(run("a").state()).isEqualTo(FAILED);
+        assertThat(run("later").state()).isEqualTo(FAILED);
         assertThatThrownBy(jobs.later(CompletableFuture.failedFuture(new IllegalStateException("no paper")))::join)
                 .hasRootCauseMessage("no paper");
         assertThat(jobs.later(CompletableFuture.completedFuture("sent")).join()).isEqualTo("sent");
-        assertThat(run("a").attempts()).isEqualTo(3);
+        assertThat(run("later").attempts()).isEqualTo(3);
         assertThat(isHeld()).isFalse();
     }
 
@@ -404,11 +404,11 @@ class OnceTest {
         CompletableFuture<String> work = new CompletableFuture<>();
         List<CompletableFuture<String>> results = new CopyOnWriteArrayList<>();
         caller.executeWithoutResult(status -> results.add(jobs.later(work)));
-        assertThat(run("a").state()).isEqualTo(RUNNING);
+        assertThat(run("later").state()).isEqualTo(RUNNING);
         work.complete("sent");
         results.get(0).join();
         assertThat(isHeld()).isFalse();
-        assertThat(jobs.text("third")).isEqualTo("sent");
+        assertThat(jobs.later(new CompletableFuture<>())).isCompletedWithValue("sent");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
+import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;

@@ -1,7 +1,7 @@
 package io.claviger.spring;
 
 import static io.claviger.fixtures.Await.await;
-import static io.claviger.spring.DatabaseSettingsTest.assertRefused;
+import static io.claviger.spring.autoconfigure.DatabaseSettingsTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -95,8 +96,8 @@ class PostgresE2eTest {
     }
 
     private static Health health(ApplicationContext context) {
-        return Objects.requireNonNull(
-                context.getBean(ClavigerHealthIndicator.class).health());
+        return Objects.requireNonNull(context.getBean("clavigerHealthIndicator", HealthIndicator.class)
+                .health());
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.claviger.LossReason;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.test.TestLocks;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,6 +28,7 @@ import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
 import reactor.core.scheduler.Schedulers;
 
 /** Tests one-time methods that return a {@code Mono} or a {@code Flux}. */
@@ -55,7 +57,13 @@ class ReactiveOnceTest {
             return work;
         }
 
-        @Locked(value = NAME, once = "a")
+        @Locked(value = NAME, once = "partly")
+        @Transactional(noRollbackFor = IOException.class)
+        public Mono<String> keepingProgress() {
+            return Mono.error(new IOException("no printer"));
+        }
+
+        @Locked(value = NAME, once = "list")
         @Transactional
         public Flux<String> list() {
             return Flux.just("x", "y");
@@ -102,10 +110,21 @@ class ReactiveOnceTest {
     }
 
     @Test
+    void O2_aCheckedExceptionRollsBack_unlessTheMethodSaysOtherwise() {
+        IOException failure = new IOException("no printer");
+        assertThat(jobs.pay(Mono.error(failure)).materialize().blockOptional()).contains(Signal.error(failure));
+        Mono<String> swallowing =
+                caller.transactional(jobs.pay(Mono.error(failure)).onErrorReturn("ignored"));
+        assertThatThrownBy(swallowing::block).hasStackTraceContaining("a job in it has failed");
+        assertThatThrownBy(jobs.keepingProgress()::block).hasCauseInstanceOf(IOException.class);
+        assertThat(database.ends).containsExactly("rollback with lock", "rollback with lock", "commit with lock");
+    }
+
+    @Test
     void O1_aFluxSucceedsWithItsLastValueAndIsEmptyAfterwards() throws InterruptedException {
         assertThat(jobs.list().blockFirst()).isEqualTo("x");
         awaitRelease();
-        assertThat(state()).isEqualTo(FAILED);
+        assertThat(record("list").map(JobRun::state)).contains(FAILED);
         assertThat(jobs.list().collectList().block()).containsExactly("x", "y");
         assertThat(jobs.list().collectList().block()).isEmpty();
     }

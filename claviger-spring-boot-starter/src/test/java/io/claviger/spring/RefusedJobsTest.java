@@ -43,8 +43,12 @@ class RefusedJobsTest {
         void unknownParameter(int id);
 
         @Says("Write oncePer = \"day\"")
-        @Locked(value = "a", once = "day")
+        @Locked(value = "a", once = "daily")
         void periodAsKey();
+
+        @Says("Write oncePer = \"schedule\"")
+        @Locked(value = "a", once = "0 0 3 * * *")
+        void scheduleAsKey();
 
         @Says("'keep' needs 'once'")
         @Locked(value = "a", oncePer = "day", keep = "90d")

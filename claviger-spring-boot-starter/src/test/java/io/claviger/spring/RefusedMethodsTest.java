@@ -2,18 +2,27 @@ package io.claviger.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
 import io.claviger.spring.internal.method.InvalidSettingException;
 import io.claviger.spring.internal.method.LockedMethod;
+import io.claviger.test.TestLocks;
 import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Publisher;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.http.ResponseEntity;
+import reactor.core.publisher.Flux;
 
 /** Mistakes with {@link Locked} stop the application, with a message that names the method. */
 class RefusedMethodsTest {
@@ -129,5 +138,42 @@ class RefusedMethodsTest {
                 .withBean(Mistakes.class)
                 .run(context ->
                         assertThat(context.getStartupFailure()).hasRootCauseInstanceOf(InvalidSettingException.class));
+    }
+
+    static class OwnFuture extends CompletableFuture<String> {}
+
+    static class Results {
+        @Locked("a")
+        public Iterator<String> iterator() {
+            return List.<String>of().iterator();
+        }
+
+        @Locked("a")
+        public Callable<String> callable() {
+            return () -> "late";
+        }
+
+        @Locked("a")
+        public ResponseEntity<Flux<String>> wrapped() {
+            return ResponseEntity.ok(Flux.empty());
+        }
+
+        @Locked("a")
+        public OwnFuture ownFuture() {
+            return new OwnFuture();
+        }
+
+        @Locked(value = "a", maxWait = "0")
+        public ResponseEntity<List<String>> finished() {
+            return ResponseEntity.ok(List.of());
+        }
+    }
+
+    @Test
+    void resultsThatOutlastTheLockAreRefused() {
+        assertThat(LockedBeans.mistakes(
+                        catchThrowable(() -> LockedBeans.start(new TestLocks().client(), Results.class))))
+                .map(line -> line.replaceFirst(".*Results\\.(\\w+) returns.*", "$1"))
+                .containsExactlyInAnyOrder("iterator", "callable", "wrapped", "ownFuture");
     }
 }

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.event.EventListener;
 import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
+import org.springframework.core.annotation.AliasFor;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -39,10 +41,12 @@ class RepetitionsTest extends WithReceipts {
 
     record Booking(String item, @JsonIgnore long arrived) {}
 
-    /** Its member has the name of one of {@link Idempotent}, and Spring 6 would take it for that. */
+    /** Its member has the name of one of {@link Idempotent}. */
     @Idempotent("event/{#key}")
+    @EventListener
     @Retention(RetentionPolicy.RUNTIME)
     @interface Listener {
+        @AliasFor(annotation = EventListener.class)
         String condition() default "false";
     }
 
@@ -53,7 +57,7 @@ class RepetitionsTest extends WithReceipts {
             this.database = new JdbcTemplate(source, true);
         }
 
-        @Idempotent(value = "invoice/{#key}", request = "#booking", maxWait = "0s")
+        @Idempotent(value = "invoice/{#key}", request = "#booking", ignore = "arrived", maxWait = "0s")
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public String book(int key, Booking booking, Callable<String> rest) throws Exception {
             database.update("INSERT INTO charge VALUES (7)");
@@ -96,29 +100,14 @@ class RepetitionsTest extends WithReceipts {
     }
 
     @Test
-    void theFixtureOfASecondHashIsRead_andWritten() {
+    void theFixtureOfASecondHashIsRead() {
         shop.run(context -> {
             Shop bean = context.getBean(Shop.class);
-            String rows = "SELECT CONCAT_WS('|', id, UTF8TOSTRING(result)) FROM claviger_receipt";
-            bean.book(1, new Booking("tea", 1), () -> "a");
-            List<?> written = direct.queryForList(rows);
-            direct.update("DELETE FROM claviger_receipt");
             direct.execute("RUNSCRIPT FROM 'classpath:idempotent-1-second-hash.sql'");
-            assertThat(direct.queryForList(rows)).isEqualTo(written);
             assertThat(bean.book(1, new Booking("tea", 2), () -> "b")).isEqualTo("a");
+            assertThatThrownBy(() -> bean.book(1, new Booking("rum", 1), () -> "c"))
+                    .isInstanceOf(IdempotencyKeyReusedException.class);
         });
-    }
-
-    @Test
-    void aResultWithoutRoomForTheSecondHashStillCommits() {
-        String large = "x".repeat(65_536 - 100);
-        shop.run(context -> {
-            for (int call = 1; call <= 2; call++) {
-                assertThat(context.getBean(Shop.class).book(1, new Booking("tea", 1), () -> large))
-                        .isEqualTo(large);
-            }
-        });
-        assertThat(charges()).isOne();
     }
 
     @Test
@@ -196,7 +185,7 @@ class RepetitionsTest extends WithReceipts {
             assertThat(charges()).isEqualTo(3);
             assertThatThrownBy(() -> bean.mistake("k")).hasMessageContaining("neither true nor false");
         });
-        assertThat(log.getAll()).doesNotContain("ReceiptWarnings");
+        assertThat(log.getAll()).doesNotContain("WARN");
     }
 
     @Test

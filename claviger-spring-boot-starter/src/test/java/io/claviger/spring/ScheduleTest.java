@@ -56,30 +56,30 @@ class ScheduleTest {
 
     static class Jobs {
         @Scheduled(cron = "0 0 0 * * MON-FRI", zone = "UTC")
-        @Locked(value = "job", oncePer = "day")
+        @Locked(value = "weekdays", oncePer = "day")
         public void weekdays() {}
 
         @Scheduled(cron = "#{'0 30 2' + ' * * ?'}", zone = "Europe/Berlin")
-        @Locked(value = "job", oncePer = "schedule")
+        @Locked(value = "nightly", oncePer = "schedule")
         public void nightly() {}
 
         @Scheduled(cron = "0 0 9 L * *")
         @Scheduled(cron = "@monthly")
         @Scheduled(cron = "-")
-        @Locked(value = "job", oncePer = "schedule")
+        @Locked(value = "twice", oncePer = "schedule")
         public void twice() {}
 
         @Scheduled(cron = "*/4 * * * * *")
-        @Locked(value = "job", oncePer = "schedule")
+        @Locked(value = "often", oncePer = "schedule")
         public Mono<String> often() {
             return Mono.just("done");
         }
 
         @Scheduled(cron = "0 0 9 1W * *", zone = "UTC")
-        @Locked(value = "job", oncePer = "schedule")
+        @Locked(value = "firstWorkingDay", oncePer = "schedule")
         public void firstWorkingDay() {}
 
-        @Locked(value = "job", oncePer = "day", maxWait = "0s")
+        @Locked(value = "impatient", oncePer = "day", maxWait = "0s")
         public String impatient(String result) {
             return result;
         }
@@ -92,12 +92,12 @@ class ScheduleTest {
             work.run();
         }
 
-        @Locked(value = "job", once = "v1", atMost = "4m")
+        @Locked(value = "job", once = "future", atMost = "4m")
         public CompletableFuture<String> future(CompletableFuture<String> work) {
             return work;
         }
 
-        @Locked(value = "job", once = "v1", atMost = "4m")
+        @Locked(value = "job", once = "reactive", atMost = "4m")
         public Mono<Void> reactive(Runnable work) {
             return Mono.fromRunnable(work);
         }
@@ -109,12 +109,12 @@ class ScheduleTest {
     }
 
     /** Calls a job at each time, and returns the keys of its runs. */
-    private List<String> keys(Runnable job, String... times) {
+    private List<String> keys(String name, Runnable job, String... times) {
         for (String time : times) {
             beans.now = Instant.parse(time);
             job.run();
         }
-        return JobRuns.of(client).last("job", 9).stream()
+        return JobRuns.of(client).last(name, 9).stream()
                 .map(JobRun::key)
                 .sorted()
                 .toList();
@@ -122,34 +122,49 @@ class ScheduleTest {
 
     @Test
     void O5_aCallJustBeforeMidnightHasTheNewDay_andNoRunIsDueAtTheWeekend() {
-        assertThat(keys(jobs::weekdays, "2026-03-26T00:00:00Z", "2026-03-26T23:59:59.7Z", "2026-03-27T23:59:59.7Z"))
+        assertThat(keys(
+                        "weekdays",
+                        jobs::weekdays,
+                        "2026-03-26T00:00:00Z",
+                        "2026-03-26T23:59:59.7Z",
+                        "2026-03-27T23:59:59.7Z"))
                 .containsExactly("2026-03-26", "2026-03-27");
-        assertThat(JobRuns.of(client).check(beans.now).get(0).occurrence().map(Occurrence::due))
+        assertThat(JobRuns.of(client)
+                        .check("weekdays", beans.now)
+                        .orElseThrow()
+                        .occurrence()
+                        .map(Occurrence::due))
                 .contains(Instant.parse("2026-03-31T00:00:00Z"));
     }
 
     @Test
     void O7_earlyLateAndRepeatedCallsShareTheirScheduledTime() {
         assertThat(keys(
+                        "nightly",
                         jobs::nightly,
                         "2026-10-25T00:29:59.7Z",
                         "2026-10-25T01:30:00Z",
                         "2026-10-26T01:00:00Z",
                         "2026-10-26T01:30:00Z"))
                 .containsExactly("2026-10-25T00:30Z", "2026-10-26T01:30Z");
-        assertThat(JobRuns.of(client).check(beans.now).get(0).occurrence().map(Occurrence::schedule))
+        assertThat(JobRuns.of(client)
+                        .check("nightly", beans.now)
+                        .orElseThrow()
+                        .occurrence()
+                        .map(Occurrence::schedule))
                 .contains("30 2 * * *");
     }
 
     @Test
     void O7_allSchedulesOfAMethodCount_inTheZoneOfTheScheduler() {
-        assertThat(keys(jobs::twice, "2026-02-28T00:00:00Z", "2026-02-28T15:00:00Z"))
+        assertThat(keys("twice", jobs::twice, "2026-02-28T00:00:00Z", "2026-02-28T15:00:00Z"))
                 .containsExactly("2026-02-28T00:00Z", "2026-02-28T15:00Z");
     }
 
     @Test
     void O7_withShortGapsACallBelongsToTheNearestTime() {
         assertThat(keys(
+                        "often",
                         jobs.often()::block,
                         "2026-01-01T00:00:01.9Z",
                         "2026-01-01T00:00:02.1Z",
@@ -164,7 +179,7 @@ class ScheduleTest {
         try (LockClient exact =
                         LockClient.over(new LocalBackend(new LocalLockSpace(time, 0, 0), Runnable::run, () -> {}));
                 var application = LockedBeans.start(exact, Jobs.class, Beans.class)) {
-            exact.lock("job").acquire();
+            exact.lock("often").acquire();
             CompletableFuture<?> waiting =
                     application.getBean(Jobs.class).often().toFuture();
             time.advance(Duration.ofSeconds(2));
@@ -180,7 +195,8 @@ class ScheduleTest {
     void O8_aCallThatGivesUpReturnsTheResultIfTheJobHasSucceeded() throws InterruptedException {
         jobs.often().block();
         jobs.impatient("first");
-        client.lock("job").acquire();
+        client.lock("often").acquire();
+        client.lock("impatient").acquire();
         CompletableFuture<String> waiting = jobs.often().toFuture();
         locks.advance(Duration.ofSeconds(4));
         assertThat(waiting.join()).isEqualTo("done");
@@ -191,11 +207,16 @@ class ScheduleTest {
 
     @Test
     void O11_aFirstWorkingDayAfterAWeekendIsDue() {
-        assertThat(keys(jobs::firstWorkingDay, "2025-10-01T09:00:00Z", "2025-11-02T09:00:00Z"))
+        assertThat(keys("firstWorkingDay", jobs::firstWorkingDay, "2025-10-01T09:00:00Z", "2025-11-02T09:00:00Z"))
                 .containsExactly("2025-10-01T09:00Z");
-        assertThat(JobRuns.of(client).check(beans.now).get(0).occurrence().map(Occurrence::next))
+        assertThat(JobRuns.of(client)
+                        .check("firstWorkingDay", beans.now)
+                        .orElseThrow()
+                        .occurrence()
+                        .map(Occurrence::next))
                 .contains(Instant.parse("2025-11-03T09:00:00Z"));
-        assertThat(keys(jobs::firstWorkingDay, "2025-11-20T09:00:00Z")).endsWith("2025-11-03T09:00Z");
+        assertThat(keys("firstWorkingDay", jobs::firstWorkingDay, "2025-11-20T09:00:00Z"))
+                .endsWith("2025-11-03T09:00Z");
     }
 
     @Test
@@ -203,7 +224,8 @@ class ScheduleTest {
         jobs.report(7);
         assertThat(JobRuns.of(client).check(beans.now))
                 .extracting(job -> job.name())
-                .containsExactly("job");
+                .contains("nightly")
+                .doesNotContain("report/7");
         assertThat(JobRuns.of(client).check("report/7", beans.now)).isPresent();
     }
 
@@ -218,7 +240,7 @@ class ScheduleTest {
                     assertThat(client.holders("job")).hasSize(1);
                 }))
                 .hasMessageContaining("time limit of 4m");
-        assertFailed();
+        assertFailed("v1");
     }
 
     @Test
@@ -229,7 +251,7 @@ class ScheduleTest {
         assertThatThrownBy(result::join).hasMessageContaining("time limit of 4m");
         assertThat(client.holders("job")).hasSize(1);
         assertThat(work.complete("too late")).isTrue();
-        assertFailed();
+        assertFailed("future");
     }
 
     @Test
@@ -241,11 +263,11 @@ class ScheduleTest {
         });
         assertThatThrownBy(call::block).hasMessageContaining("time limit of 4m");
         assertThat(holders.join()).isOne();
-        assertFailed();
+        assertFailed("reactive");
     }
 
-    private void assertFailed() throws InterruptedException {
+    private void assertFailed(String key) throws InterruptedException {
         client.lock("job").acquire();
-        assertThat(JobRuns.of(client).get("job", "v1").map(JobRun::state)).contains(JobRun.State.FAILED);
+        assertThat(JobRuns.of(client).get("job", key).map(JobRun::state)).contains(JobRun.State.FAILED);
     }
 }

@@ -2,7 +2,6 @@ package io.claviger.spring;
 
 import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.IndeterminateException;
 import io.claviger.Lease;
@@ -204,18 +203,13 @@ class ScheduledStartsTest {
     }
 
     @Test
-    void O21_aRefusal_aLimitedWaitAndADirectCallFailAtOnce() {
+    void O21_aRefusalFailsAtOnce_butALimitedWaitOutlastsAnOutage() {
         outage = Optional.of(new RejectedException("wrong password"));
         start("nightly");
         outage = Optional.of(new UnavailableException("refused"));
         start("limited");
-        assertThat(scheduler.errors).hasSize(2);
-        assertThat(scheduler.errors)
-                .last()
-                .isInstanceOf(UnavailableException.class)
-                .asString()
-                .contains("refused", "outlastOutages = true");
-        assertThatThrownBy(context.getBean(Jobs.class)::nightly).isInstanceOf(UnavailableException.class);
+        pass(Duration.ofMinutes(30));
+        assertThat(scheduler.errors).singleElement().isInstanceOf(RejectedException.class);
     }
 
     @Test

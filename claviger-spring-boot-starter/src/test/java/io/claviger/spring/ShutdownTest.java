@@ -3,6 +3,7 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
+import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
 import jakarta.annotation.PreDestroy;
 import java.time.Duration;
 import java.time.Instant;

@@ -17,6 +17,14 @@ class SpringArchitectureTest {
     void aLayerUsesNothingAboveIt_exceptTheAnnotationsAndTheirExceptions() {
         JavaClasses starter = new ClassFileImporter()
                 .importUrl(Locked.class.getProtectionDomain().getCodeSource().getLocation());
+        String configuration = "io.claviger.spring.autoconfigure";
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(configuration)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(configuration)
+                .check(starter);
         DescribedPredicate<JavaClass> above = resideInAPackage("io.claviger.spring")
                 .and(DescribedPredicate.not(belongToAnyOf(
                         Locked.class,

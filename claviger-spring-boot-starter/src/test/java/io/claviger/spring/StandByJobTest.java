@@ -12,6 +12,7 @@ import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.spi.AcquireRequest;
+import io.claviger.spring.autoconfigure.ProcessLockTracker;
 import io.claviger.spring.internal.scheduling.StandByJob;
 import io.claviger.spring.internal.scheduling.StandByRegistry;
 import io.claviger.test.VirtualTime;
@@ -42,13 +43,13 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import reactor.core.publisher.Mono;
 
 /** Tests scheduled run-once jobs whose lock another instance holds, with virtual time and Spring's scheduler. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class StandByJobTest {
-    private static final String JOB = "job";
     private static final String DAY = "2026-01-01";
 
     private final VirtualTime time = new VirtualTime();
@@ -60,6 +61,7 @@ class StandByJobTest {
     private final AnnotationConfigApplicationContext context = LockedBeans.start(client, Jobs.class, Beans.class);
     private final Beans beans = context.getBean(Beans.class);
     private final ManualScheduler scheduler = context.getBean("taskScheduler", ManualScheduler.class);
+    private String job;
     private Lease holder;
 
     private final class AtGrant implements LockListener {
@@ -122,51 +124,51 @@ class StandByJobTest {
         }
 
         @Scheduled(cron = "0 0 3 * * *", zone = "UTC")
-        @Locked(value = JOB, oncePer = "day", atLeast = "1m")
+        @Locked(value = "cron", oncePer = "day", atLeast = "1m")
         public void cron() {
             beans.work();
         }
 
         @Scheduled(fixedRate = 1_000, zone = "UTC")
         @Scheduled(fixedDelay = 1_000)
-        @Locked(value = JOB, oncePer = "day")
+        @Locked(value = "several", oncePer = "day")
         public void several() {
             beans.work();
         }
 
         @Scheduled(fixedDelay = 1_000)
-        @Locked(value = JOB, once = DAY)
+        @Locked(value = "reactive", once = DAY)
         public Mono<Void> reactive() {
             return Mono.fromRunnable(beans::work);
         }
 
         @Scheduled(cron = "0 0 3 * * *", zone = "UTC", scheduler = "reports")
-        @Locked(value = JOB, oncePer = "day")
+        @Locked(value = "named", oncePer = "day")
         public void named() {
             beans.work();
         }
 
         @Async
         @Scheduled(fixedDelay = 1_000)
-        @Locked(value = JOB, once = DAY)
+        @Locked(value = "async", once = DAY)
         public void async() {
             beans.work();
         }
 
         @Scheduled(cron = "0 0 3 * * *", zone = "UTC")
-        @Locked(value = JOB, oncePer = "schedule")
+        @Locked(value = "nightly", oncePer = "schedule")
         public void nightly() {
             beans.work();
         }
 
         @Scheduled(fixedDelay = 1_000)
-        @Locked(value = JOB, once = DAY, maxWait = "5s")
+        @Locked(value = "impatient", once = DAY, maxWait = "5s")
         public void impatient() {
             beans.work();
         }
 
         @Scheduled(fixedDelay = 1_000)
-        @Locked(value = JOB, once = DAY, skip = true)
+        @Locked(value = "skipping", once = DAY, skip = true)
         public void skipping() {
             beans.work();
         }
@@ -183,7 +185,7 @@ class StandByJobTest {
             beans.threads.add("returned");
         }
 
-        @Locked(value = JOB, once = "{#key}")
+        @Locked(value = "cron", once = "{#key}")
         public void overloaded(String key) {
             beans.work();
         }
@@ -194,8 +196,17 @@ class StandByJobTest {
     }
 
     @BeforeEach
-    void holdElsewhere() throws InterruptedException {
-        holder = other.lock(JOB).acquire();
+    void holdTheUsualJob() {
+        holdElsewhere("cron");
+    }
+
+    /** Chooses the job of a test. */
+    private void holdElsewhere(String name) {
+        if (holder != null) {
+            holder.close();
+        }
+        job = name;
+        holder = other.lock(name).tryAcquire().orElseThrow();
     }
 
     @AfterEach
@@ -205,7 +216,7 @@ class StandByJobTest {
     }
 
     private Optional<JobRun> run(String key) {
-        return JobRuns.of(other).get(JOB, key);
+        return JobRuns.of(other).get(job, key);
     }
 
     private void beginShutdown() {
@@ -228,12 +239,13 @@ class StandByJobTest {
         assertThat(beans.threads).isEmpty();
         assertThat(scheduler.errors).isEmpty();
         assertThat(run(DAY)).isEmpty();
-        await().until(() -> other.lock(JOB).tryAcquire().isPresent());
+        await().until(() -> other.lock(job).tryAcquire().isPresent());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"cron", "several", "reactive"})
     void O16_aJobStandsByOnceWithoutAThread_andTakesOverInTheScheduler(String method) {
+        holdElsewhere(method);
         scheduler.run(method);
         scheduler.run(method);
         assertThat(own.waiting()).hasSize(1);
@@ -246,7 +258,16 @@ class StandByJobTest {
     }
 
     @Test
+    void aCancelledTaskDoesNotTakeOver() {
+        scheduler.run("cron");
+        context.getBean(ScheduledTaskHolder.class).getScheduledTasks().forEach(task -> task.cancel(false));
+        holder.close();
+        assertUnused();
+    }
+
+    @Test
     void O16_aTakeOverKeepsItsKey_andEachKeyHasAStandBy() {
+        holdElsewhere("several");
         scheduler.run("several");
         beans.now = beans.now.plus(Duration.ofDays(1));
         scheduler.run("several");
@@ -254,11 +275,12 @@ class StandByJobTest {
         beans.now = beans.now.plus(Duration.ofDays(1));
         holder.close();
         await().until(() -> beans.threads.size() == 2 && own.held().isEmpty());
-        assertThat(JobRuns.of(other).last(JOB, 9)).extracting(JobRun::key).containsOnly(DAY, "2026-01-02");
+        assertThat(JobRuns.of(other).last(job, 9)).extracting(JobRun::key).containsOnly(DAY, "2026-01-02");
     }
 
     @Test
     void O16_aFailedTakeOverReachesTheErrorHandlerOfItsScheduler() {
+        holdElsewhere("named");
         ManualScheduler reports = context.getBean("reports", ManualScheduler.class);
         IllegalStateException failure = new IllegalStateException("no paper");
         beans.work = () -> {
@@ -284,9 +306,9 @@ class StandByJobTest {
     void O16_aJobThatHasSucceededElsewhereNeedsNoThread_andNoMinimumHoldTime() {
         scheduler.run("cron");
         CompletableFuture<Void> busy = occupyScheduler();
-        ((Attempt) other.once(JOB, DAY).begin(holder).join()).succeeded().join();
+        ((Attempt) other.once(job, DAY).begin(holder).join()).succeeded().join();
         holder.close();
-        boolean isFree = other.lock(JOB).tryAcquire().isPresent();
+        boolean isFree = other.lock(job).tryAcquire().isPresent();
         busy.complete(null);
         scheduler.drain();
         assertThat(isFree).isTrue();
@@ -299,7 +321,7 @@ class StandByJobTest {
         scheduler.run("cron");
         CompletableFuture<Void> busy = occupyScheduler();
         holder.close();
-        CompletableFuture<Lease> idle = other.lock(JOB).acquireAsync();
+        CompletableFuture<Lease> idle = other.lock(job).acquireAsync();
         time.advance(StandByJob.HANDOVER_TIME);
         busy.complete(null);
         scheduler.drain();
@@ -312,6 +334,7 @@ class StandByJobTest {
     @ParameterizedTest
     @ValueSource(strings = {"nightly", "impatient"})
     void O16_theEndOfALimitedWaitReachesTheErrorHandler(String method) {
+        holdElsewhere(method);
         scheduler.run(method);
         time.advance(Duration.ofSeconds(4));
         scheduler.drain();
@@ -324,6 +347,7 @@ class StandByJobTest {
 
     @Test
     void O16_aSkippedJobDoesNotStandBy() {
+        holdElsewhere("skipping");
         scheduler.run("skipping");
         holder.close();
         assertUnused();
@@ -331,6 +355,7 @@ class StandByJobTest {
 
     @Test
     void O16_anAsyncJobStandsByWithoutAThreadOfItsExecutor() {
+        holdElsewhere("async");
         ThreadPoolTaskExecutor executor = context.getBean(ThreadPoolTaskExecutor.class);
         scheduler.run("async");
         executor.submitCompletable(() -> {}).join();
@@ -365,7 +390,7 @@ class StandByJobTest {
 
     static class Failing {
         @Scheduled(fixedDelay = 3_600_000)
-        @Locked(value = JOB, once = DAY)
+        @Locked(value = "cron", once = DAY)
         public void fail() {
             throw new IllegalStateException("no paper");
         }
@@ -399,6 +424,7 @@ class StandByJobTest {
     @ParameterizedTest
     @ValueSource(strings = {"cron", "several", "reactive"})
     void O17_aShutdownWithdrawsAStandBy_andRefusesLaterStarts(String method) {
+        holdElsewhere(method);
         scheduler.run(method);
         beginShutdown();
         assertThat(own.waiting()).isEmpty();
@@ -464,6 +490,7 @@ class StandByJobTest {
     @ParameterizedTest
     @ValueSource(strings = {"cron", "reactive"})
     void O17_anAttemptWhoseMethodHasBegunCounts(String method) {
+        holdElsewhere(method);
         beans.work = () -> {
             beginShutdown();
             throw new IllegalStateException("interrupted");

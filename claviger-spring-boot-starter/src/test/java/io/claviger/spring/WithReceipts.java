@@ -4,6 +4,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.LockClient;
 import io.claviger.LossReason;
 import io.claviger.fence.internal.ReceiptTable;
+import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
 import io.claviger.test.TestLocks;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

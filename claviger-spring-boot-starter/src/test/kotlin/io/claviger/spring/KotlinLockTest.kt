@@ -73,6 +73,10 @@ class KotlinLockTest {
 
         @Locked(NAME)
         open fun <T> each(work: suspend () -> T): Flow<T> = flow { emit(work()) }
+
+        @Locked(NAME)
+        @Transactional
+        open fun <T> eachInTransaction(work: suspend () -> T): Flow<T> = flow { emit(work()) }
     }
 
     open class SkipsWithoutNull {
@@ -148,6 +152,9 @@ class KotlinLockTest {
 
     @Test
     fun S16_aCancelledFlowKeepsTheLockUntilItHasEnded() = assertOutlastsCancellation { orders.each(it).collect() }
+
+    @Test
+    fun S16_soDoesAFlowWithATransaction() = assertOutlastsCancellation { orders.eachInTransaction(it).collect() }
 
     private fun assertOutlastsCancellation(call: suspend (suspend () -> Unit) -> Unit): Unit =
         runBlocking(Dispatchers.Default) {

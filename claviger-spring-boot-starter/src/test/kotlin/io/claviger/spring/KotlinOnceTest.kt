@@ -3,10 +3,12 @@ package io.claviger.spring
 import io.claviger.once.JobRun
 import io.claviger.once.JobRuns
 import io.claviger.test.TestLocks
+import java.io.IOException
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.awaitCancellation
 import kotlinx.coroutines.cancelAndJoin
 import kotlinx.coroutines.flow.Flow
+import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.flow.flowOf
 import kotlinx.coroutines.flow.toList
 import kotlinx.coroutines.launch
@@ -44,7 +46,7 @@ class KotlinOnceTest {
     private val caller = TransactionalOperator.create(context.getBean(RecordedTransactions::class.java))
 
     open class Jobs {
-        @Locked(JOB, once = "a")
+        @Locked("unit", once = "a")
         open suspend fun run(work: suspend () -> Unit) = work()
 
         @Locked(JOB, once = "a")
@@ -54,9 +56,20 @@ class KotlinOnceTest {
             return result
         }
 
-        @Locked(JOB, once = "a")
+        @Locked("list", once = "a")
         @Transactional
         open fun list(): Flow<Int> = flowOf(1, 2)
+
+        @Locked("print", once = "a")
+        @Transactional
+        open suspend fun print() {
+            yield()
+            throw IOException("no printer")
+        }
+
+        @Locked("pages", once = "a")
+        @Transactional
+        open fun pages(): Flow<Int> = flow { throw IOException("no printer") }
     }
 
     open class NotNull {
@@ -64,7 +77,7 @@ class KotlinOnceTest {
         open suspend fun count(): Int = 1
     }
 
-    private fun state() = JobRuns.of(locks.client()).get(JOB, "a").orElseThrow().state()
+    private fun state(job: String = JOB) = JobRuns.of(locks.client()).get(job, "a").orElseThrow().state()
 
     @AfterEach
     fun close() = context.close()
@@ -73,6 +86,7 @@ class KotlinOnceTest {
     fun O1_aSuspendFunctionSucceedsOnceAndKeepsItsText(): Unit = runBlocking {
         assertThat(jobs.text("first")).isEqualTo("first")
         assertThat(jobs.text("second")).isEqualTo("first")
+        jobs.run {}
         jobs.run { error("ran again") }
     }
 
@@ -92,9 +106,11 @@ class KotlinOnceTest {
             }
         }
         started.await()
-        assertThat(state()).isEqualTo(JobRun.State.RUNNING)
+        assertThat(state("unit")).isEqualTo(JobRun.State.RUNNING)
         call.cancelAndJoin()
-        assertThat(jobs.text("second")).isEqualTo("second")
+        var ranAgain = false
+        jobs.run { ranAgain = true }
+        assertThat(ranAgain).isTrue()
     }
 
     @Test
@@ -105,6 +121,13 @@ class KotlinOnceTest {
             status.setRollbackOnly()
         }
         assertThat(state()).isEqualTo(JobRun.State.FAILED)
+    }
+
+    @Test
+    fun O2_aCheckedExceptionRollsBack() {
+        assertThatThrownBy { runBlocking { jobs.print() } }.hasStackTraceContaining("no printer")
+        assertThatThrownBy { runBlocking { jobs.pages().toList() } }.hasStackTraceContaining("no printer")
+        assertThat(context.getBean(RecordedTransactions::class.java).ends).hasSize(2).allMatch { it.startsWith("rollback") }
     }
 
     @Test

@@ -33,7 +33,7 @@ internal class KotlinResultsTest : WithReceipts() {
     open class Payments {
         private fun card() = Card(UUID.randomUUID(), 4200, true)
 
-        @Idempotent(value = "one/{#user}", request = "#order")
+        @Idempotent(value = "one/{#user}", request = "#order", ignore = ["arrived"])
         @Transactional
         open fun one(user: UserId, order: Order): Payment? = card()
 

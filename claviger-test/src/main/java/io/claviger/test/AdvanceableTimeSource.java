@@ -1,6 +1,6 @@
 package io.claviger.test;
 
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;

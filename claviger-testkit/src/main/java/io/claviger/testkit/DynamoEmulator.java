@@ -5,9 +5,9 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -65,8 +65,8 @@ public final class DynamoEmulator {
                 }
                 LockSupport.parkNanos(POLL_NANOS);
             }
-            throw new IllegalStateException(
-                    "the emulator did not start within " + TimeUnit.NANOSECONDS.toSeconds(START_NANOS) + " s");
+            throw new IllegalStateException("the emulator did not start within "
+                    + Duration.ofNanos(START_NANOS).toSeconds() + " s");
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

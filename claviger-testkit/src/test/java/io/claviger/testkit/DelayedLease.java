@@ -5,6 +5,7 @@ import io.claviger.Lease;
 import io.claviger.LockOptions;
 import io.claviger.LossReason;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -64,6 +65,11 @@ final class DelayedLease implements Lease {
     @Override
     public void onLost(Consumer<LossReason> listener) {
         near.onLost(listener);
+    }
+
+    @Override
+    public Optional<String> renewalFailure() {
+        return near.renewalFailure();
     }
 
     @Override

@@ -75,16 +75,10 @@ class ExpiringRunsTest {
     }
 
     @Test
-    void O29_aKeyThatLooksLikeADayMakesNoPeriodicJob_alsoNotForOlderVersions() throws InterruptedException {
+    void O29_aKeyThatLooksLikeADayMakesNoPeriodicJob() throws InterruptedException {
         keyed("export", "2026-03-30", 0).keptFor(DAY.multipliedBy(90)).run(NOTHING);
         assertThat(runs.check(day(9))).isEmpty();
         assertThat(runs.check("export", day(9))).map(JobStatus::state).contains(JobStatus.State.OK);
-        assertThat(client.keyValues()
-                        .get(".claviger/once/export/2026-03-30")
-                        .orElseThrow()
-                        .value()
-                        .asText())
-                .contains("&watched=false");
     }
 
     @Test

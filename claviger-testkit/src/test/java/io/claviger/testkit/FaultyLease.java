@@ -224,6 +224,11 @@ final class FaultyLease implements Lease {
     }
 
     @Override
+    public Optional<String> renewalFailure() {
+        return Optional.empty();
+    }
+
+    @Override
     public void renew() {
         checkpoint();
         space.change(this::renewIfHeld);

@@ -97,7 +97,7 @@ class JobCheckTest {
     }
 
     @Test
-    void O9_anotherZoneOrPeriodWarns_butNotAnotherNameOfTheZone() throws InterruptedException {
+    void O9_anotherScheduleWarns_butNotAnotherZone() throws InterruptedException {
         daily("job", 0, "UTC").run(NOTHING);
         daily("job", 1, "Etc/UTC").run(NOTHING);
         assertThat(log).isEmpty();
@@ -105,7 +105,7 @@ class JobCheckTest {
         nightly(3, day(3)).run(NOTHING);
         nightly(4, day(4)).run(NOTHING);
         assertThat(log)
-                .hasSize(2)
+                .hasSize(1)
                 .allMatch(line -> line.startsWith("WARNING") && line.contains("'day' in Europe/London"));
     }
 
@@ -251,7 +251,8 @@ class JobCheckTest {
     @Test
     void O9_aTimeBetweenTwoScheduledTimesWarns() throws InterruptedException {
         nightly(0, MONDAY).run(NOTHING);
-        at(client.onceAt("job", MONDAY.plusSeconds(137), day(1)), MONDAY, "UTC").run(NOTHING);
+        at(client.onceAt("job", MONDAY.plusSeconds(137), day(1).plusSeconds(137)), MONDAY, "UTC")
+                .run(NOTHING);
         assertThat(log).singleElement().asString().contains("18:32:17Z", "may run twice");
     }
 

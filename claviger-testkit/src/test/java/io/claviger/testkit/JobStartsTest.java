@@ -9,7 +9,7 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.fixtures.Seed;
-import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.failure.ConnectFailure;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;

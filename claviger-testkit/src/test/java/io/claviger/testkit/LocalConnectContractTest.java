@@ -5,7 +5,7 @@ import io.claviger.LockClient;
 import io.claviger.fixtures.Await;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalLockSpace;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;

@@ -10,7 +10,7 @@ import io.claviger.LockOptions;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.engine.Rejection;
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.Reasons;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;

@@ -19,7 +19,7 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 
-/** The examples of {@code docs/fencing.md} and {@code docs/reference/metrics.md}, word for word. */
+/** The examples of {@code docs/fencing.md} and {@code docs/monitoring.md}, word for word. */
 final class FencingExamples {
     /** The work on an order. */
     interface Orders {
@@ -37,8 +37,8 @@ final class FencingExamples {
         client.runLocked("orders/7", lease -> work.pay(orders, 7));
     }
 
-    void ownLease(LockClient client, DataSource orders) throws Exception {
-        try (Lease lease = client.lock("orders/7").acquire()) {
+    void ownLease(Lease lease, DataSource orders) throws Exception {
+        try (lease) {
             CurrentLeases.run(lease, held -> work.pay(orders, 7));
         }
     }

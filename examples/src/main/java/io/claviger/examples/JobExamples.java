@@ -36,7 +36,6 @@ final class JobExamples {
     void scheduled(Instant scheduled, Instant next) throws InterruptedException {
         client.onceAt("nightly", scheduled, next)
                 .withOptions(LockOptions.atMost(Duration.ofHours(2)))
-                .outlastingOutages()
                 .recordingErrorMessages()
                 .run(attempt -> backUp());
     }

@@ -111,7 +111,7 @@ final class LynkExamples {
         try (lock) {
             lock.acquire(Duration.ofSeconds(5), Duration.ofSeconds(30));
             work.run();
-            lock.release(); // Throws if the lock was lost, as with in lynk.
+            lock.release(); // Throws if the lock was lost, as lynk's `with` block does.
         }
     }
 

@@ -8,7 +8,7 @@ import io.claviger.kv.Value;
 import java.util.List;
 import java.util.Map;
 
-/** The example of {@code docs/watches.md}. */
+/** The example of {@code docs/records.md}. */
 final class WatchExamples {
     private WatchExamples() {}
 

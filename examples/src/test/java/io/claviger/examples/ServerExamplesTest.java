@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The examples of {@code docs/reference/java-details.md}, word for word. */
+/** The examples of {@code docs/java.md}, word for word. */
 class ServerExamplesTest {
     private final List<String> names = new ArrayList<>();
 

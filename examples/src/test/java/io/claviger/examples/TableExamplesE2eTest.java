@@ -3,6 +3,7 @@ package io.claviger.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
@@ -15,17 +16,16 @@ import io.claviger.dynamodb.TableOptions;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.NativeLockAdmin;
 import io.claviger.engine.Command;
-import io.claviger.engine.LockView;
 import io.claviger.kv.Value;
 import io.claviger.testkit.AwsSettings;
 import io.claviger.testkit.DynamoEmulator;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,6 +33,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -279,8 +280,10 @@ class TableExamplesE2eTest {
                 LockClient other = onTable(RunOnTables.DYNALOCK, AGENTS)) {
             CompletableFuture<Void> running = running(new CompetingConsumers(client, Duration.ofSeconds(2), work), 2);
             assertThat(begun.await(30, TimeUnit.SECONDS)).isTrue();
-            // Deleting the record of a lock takes the lock from its holder.
-            assertThat(other.keyValues().delete("lock/" + agent)).isTrue();
+            // As in the original, deleting the record of a lock takes the lock from its holder.
+            try (Dynalock records = partition("Agent")) {
+                records.delete("lock/" + agent);
+            }
             running.get(40, TimeUnit.SECONDS);
             assertThat(interrupted).containsExactly(agent);
             assertThat(other.keyValues().exists(agent)).isTrue();
@@ -377,50 +380,54 @@ class TableExamplesE2eTest {
     }
 
     @Test
-    void aWorkflowKeepsItsLockUntilItsLastStateOrItsCatch() {
-        try (LockClient first = onTable(RunOnTables.NATIVE, "");
-                LockClient last = onTable(RunOnTables.NATIVE, "")) {
-            String text;
-            try (LockClient frozen = onTable(RunOnTables.NATIVE, "")) {
-                text = new WorkflowLock(frozen).begin();
-            }
-            // A middle state has no lease, so neither its failure nor its lost output changes the table.
-            assertThatThrownBy(new WorkflowLock(first)::begin).isInstanceOf(NoSuchElementException.class);
-            assertThat(new WorkflowLock(last).end(text)).isTrue();
-
-            String next = new WorkflowLock(first).begin();
-            assertThat(new WorkflowLock(last).end(text)).as("a retry").isFalse();
-            assertThat(new WorkflowLock(last).end(next)).isTrue();
+    void aWorkflowKeepsItsLockUntilItsLastStateOrItsCatch() throws Exception {
+        try (LockClient client = onTable(RunOnTables.NATIVE, "")) {
+            WorkflowLock functions = new WorkflowLock(client, Clock.systemUTC());
+            WorkflowExecution rival = new WorkflowExecution();
+            Consumer<FencingToken> failing = token -> {
+                assertThat(rival.run(functions, other -> {}, "")).endsWith("NoSuchElementException");
+                throw new IllegalStateException("no quota");
+            };
+            assertThat(new WorkflowExecution().run(functions, failing, "")).isEqualTo("FAILED: no quota");
+            assertThat(rival.run(functions, token -> {}, "")).isEqualTo("SUCCEEDED");
+            assertThat(client.holders("provision")).isEmpty();
         }
     }
 
     @Test
     void theLastStateOfAWorkflowFailsIfItCannotUseTheTable() {
         try (LockClient client = onTable(RunOnTables.NATIVE, "")) {
-            WorkflowLock workflow = new WorkflowLock(client);
-            String text = workflow.begin();
+            WorkflowLock workflow = new WorkflowLock(client, Clock.systemUTC());
+            WorkflowLock.Held lock = workflow.begin();
             tables().delete(RunOnTables.NATIVE);
-            assertThatThrownBy(() -> workflow.end(text)).isInstanceOf(RejectedException.class);
+            assertThatThrownBy(() -> workflow.end(lock)).isInstanceOf(RejectedException.class);
         }
     }
 
     @Test
-    void anAbortedWorkflowOrALostFirstOutputKeepsTheLockUntilItIsRevoked() {
+    void aRedrivenWorkflowWorksOnlyWhileItHasItsLock() throws Exception {
         try (LockClient client = onTable(RunOnTables.NATIVE, "")) {
-            WorkflowLock workflow = new WorkflowLock(client);
-            String lost = workflow.begin();
-            assertThatThrownBy(workflow::begin).isInstanceOf(NoSuchElementException.class);
+            WorkflowLock functions = new WorkflowLock(client, Clock.systemUTC());
+            WorkflowLock later = new WorkflowLock(client, Clock.offset(Clock.systemUTC(), Duration.ofMinutes(110)));
+            List<FencingToken> tasks = new ArrayList<>();
+            WorkflowExecution soon = new WorkflowExecution();
+            assertThat(soon.run(functions, tasks::add, "Provision")).isEqualTo("ABORTED");
+            assertThat(soon.run(functions, tasks::add, "")).isEqualTo("SUCCEEDED");
 
+            WorkflowExecution tooLate = new WorkflowExecution();
+            assertThat(tooLate.run(functions, tasks::add, "Provision")).isEqualTo("ABORTED");
+            assertThat(tooLate.run(later, tasks::add, "")).endsWith("Start a new one");
+
+            WorkflowExecution revoked = new WorkflowExecution();
+            assertThat(revoked.run(functions, tasks::add, "Provision")).isEqualTo("ABORTED");
+            long token = client.holders("provision").get(0).token().value();
             NativeLockAdmin unlock = new NativeLockAdmin((DynamoBackend) client.backend());
-            LockView.ClaimView parked =
-                    unlock.lock("provision").join().orElseThrow().holders().get(0);
-            assertThat(Duration.ofNanos(parked.leaseLeftNanos())).isGreaterThan(Duration.ofMinutes(115));
-            assertThat(unlock.revoke("provision", parked.token(), Command.Urgency.NOW)
-                            .join())
+            assertThat(unlock.revoke("provision", token, Command.Urgency.NOW).join())
                     .isTrue();
-
-            assertThat(workflow.begin()).isNotEqualTo(lost);
-            assertThat(workflow.end(lost)).isFalse();
+            WorkflowLock.Held next = functions.begin();
+            assertThat(revoked.run(functions, tasks::add, "")).endsWith("Start a new one");
+            assertThat(tasks).hasSize(1);
+            assertThat(functions.end(next)).isTrue();
         }
     }
 }

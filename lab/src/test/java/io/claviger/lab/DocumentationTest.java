@@ -21,6 +21,8 @@ class DocumentationTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)#:]+)(#[^)]*)?\\)");
     private static final Pattern PAGE = Pattern.compile("(?:docs/|[Ss]ee (?!docs/))([\\w/-]+\\.md)");
+    private static final Pattern FOR_DEVELOPERS =
+            Pattern.compile("CONTRIBUTING.md|lab/.*|docs/(internals/.*|(ARCHITECTURE|SPEC|decisions|protocol).md)");
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern PROPERTIES_BLOCK = Pattern.compile("```properties\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern JAVADOC_BLOCK = Pattern.compile("<pre>\\{@code\\n(.*?) +\\* }</pre>", Pattern.DOTALL);
@@ -53,6 +55,17 @@ class DocumentationTest {
     }
 
     @Test
+    void theManualForUsersCanBeReadInAnEvening() throws IOException {
+        long words = 0;
+        for (Path document : documents()) {
+            if (!FOR_DEVELOPERS.matcher(ROOT.relativize(document).toString()).matches()) {
+                words += Files.readString(document).split("\\s+", -1).length;
+            }
+        }
+        assertThat(words).isBetween(1L, 55_000L);
+    }
+
+    @Test
     void everyPageThatTheCodeNamesExists() throws IOException {
         List<Path> files = new ArrayList<>();
         try (DirectoryStream<Path> modules = Files.newDirectoryStream(ROOT, "claviger-*")) {
@@ -60,7 +73,14 @@ class DocumentationTest {
                 files.addAll(filesBelow(module.resolve("src/main/java")));
             }
         }
-        files.addAll(filesBelow(ROOT.resolve("deploy")));
+        for (String folder : List.of(
+                "deploy",
+                "claviger-cli/src/dist",
+                "claviger-server/src/main/resources",
+                "clients/python/src",
+                "clients/node/src")) {
+            files.addAll(filesBelow(ROOT.resolve(folder)));
+        }
         List<String> pages = new ArrayList<>();
         for (Path file : files) {
             PAGE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +31,9 @@ class MessagesArchitectureTest {
 
     /** The readers of the fixed texts in {@code docs/protocol.md}: one for each language. */
     private static final Set<String> PROTOCOL = Set.of("ProtocolTexts.java", "text.js", "_response.py", "response.ts");
+
+    /** Reads a fixed text of {@code docs/internals/stored-formats.md}. */
+    private static final String STORED_TEXT = "FailedAttempt.java";
 
     /** The classifiers for the texts of other programs that have no code. */
     private static final Set<String> THIRD_PARTY = Set.of(
@@ -90,7 +94,7 @@ class MessagesArchitectureTest {
                         .add(search);
             }
         }
-        List<String> allowed = Stream.of(PROTOCOL, THIRD_PARTY, Set.of(OPTION_NAMES), OTHER_LABELS)
+        List<String> allowed = Stream.of(PROTOCOL, THIRD_PARTY, Set.of(STORED_TEXT, OPTION_NAMES), OTHER_LABELS)
                 .flatMap(Set::stream)
                 .toList();
 
@@ -150,7 +154,7 @@ class MessagesArchitectureTest {
                 found.add(match.group());
             }
         }
-        return found;
+        return Collections.unmodifiableList(found);
     }
 
     /** Returns the sources of the product, without the contract tests and the copy of Preact. */

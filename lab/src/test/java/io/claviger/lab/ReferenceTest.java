@@ -106,7 +106,7 @@ class ReferenceTest {
     }
 
     private static void assertLimit(String row, String format, long value) throws IOException {
-        String pages = page("limits.md") + page("../internals/memory.md");
+        String pages = page("../server.md") + page("../internals/memory.md");
         assertThat(pages.lines().filter(line -> line.startsWith("| " + row)))
                 .singleElement()
                 .asString()
@@ -123,7 +123,8 @@ class ReferenceTest {
         for (Object problem : problems.getEnumConstants()) {
             codes.add(status.get(problem) + " " + problem.toString().toLowerCase(Locale.ROOT));
         }
-        assertThat(groups("(?m)^\\| (\\d{3} .*)", page("http-details.md")).stream()
+        String errors = page("../http.md").split("## Errors", -1)[1];
+        assertThat(groups("(?m)^\\| (\\d{3} .*)", errors).stream()
                         .flatMap(row -> groups("`([a-z_]+)`", row).stream().map(code -> row.substring(0, 4) + code)))
                 .containsExactlyInAnyOrderElementsOf(codes);
     }
@@ -132,7 +133,8 @@ class ReferenceTest {
     void everyQuotedMessageIsInTheSources() throws IOException {
         String sources = sources();
         List<String> messages = new ArrayList<>();
-        page("messages.md")
+        page("../troubleshooting.md")
+                .split("## Messages", -1)[1]
                 .lines()
                 .filter(line -> line.startsWith("| "))
                 .forEach(row -> messages.addAll(groups("`([^`]+)`", row.split("\\|", -1)[1])));
@@ -166,7 +168,7 @@ class ReferenceTest {
                         Files.readString(file)));
             }
         }
-        String section = page("command-details.md").split("## JSON output", -1)[1];
+        String section = page("output.md").split("## JSON output", -1)[1];
         assertThat(written).hasSizeGreaterThan(40).isSubsetOf(groups("`([a-z_0-9]+)`", section));
         String sources = sources();
         // The code derives the fields of percentiles, and those of an identity's limits from the keys of the access

@@ -6,7 +6,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.server.access.AccessFileEditor;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;

@@ -6,7 +6,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;

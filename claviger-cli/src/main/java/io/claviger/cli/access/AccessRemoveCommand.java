@@ -5,8 +5,8 @@ import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.TypoSuggester;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.TypoSuggester;
 import io.claviger.server.access.AccessFileEditor;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.AccessRules;
@@ -77,15 +77,18 @@ final class AccessRemoveCommand extends AccessFileCommand {
         AccessRules.read(file, true);
         try (AtomicFileReplacer locked = AtomicFileReplacer.open(file, false)) {
             AccessFileEditor editor = new AccessFileEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
+            // Also with --old-passwords=false, a script does not intend to remove the whole identity.
+            boolean isWhole = spec.commandLine().getParseResult().matchedOptions().stream()
+                    .allMatch(option -> option.longestName().equals("--access-file"));
+            if (isWhole && name.equals(Identity.SHARED)) {
+                return disableShared(editor, locked, file);
+            }
             Optional<Identity> identity = editor.identity(name);
             if (identity.isEmpty()) {
                 printNotice(
                         unknownIdentityMessage(name, file, editor.identities()) + " To list them: claviger access ls");
                 return NOTHING;
             }
-            // Also with --old-passwords=false, a script does not intend to remove the whole identity.
-            boolean isWhole = spec.commandLine().getParseResult().matchedOptions().stream()
-                    .allMatch(option -> option.longestName().equals("--access-file"));
             if (isWhole) {
                 editor.remove(name);
             } else if (!removeParts(editor, identity.get())) {
@@ -94,11 +97,22 @@ final class AccessRemoveCommand extends AccessFileCommand {
             locked.prepare(editor.content());
             locked.commit();
             printNotice((isWhole ? "removed " + name + " from " : "changed " + name + " in ") + file);
-            if (isWhole && name.equals(Identity.SHARED)) {
-                printNotice("WARNING: without this entry, the password of --password-file has the role admin on *");
-            }
             return 0;
         }
+    }
+
+    /** Leaves an empty entry, because the shared password is an administrator's unless the file mentions it. */
+    private int disableShared(AccessFileEditor editor, AtomicFileReplacer locked, Path file)
+            throws IOException, BadSecurityFileException {
+        if (editor.identity(name).isPresent()) {
+            editor.remove(name);
+        }
+        editor.add(new Identity(name, Credentials.NONE, List.of(), Limits.NONE));
+        locked.prepare(editor.content());
+        locked.commit();
+        printNotice("removed all roles of " + name + " in " + file + ". Keep its empty entry while the server has"
+                + " --password-file, because that password may otherwise do everything");
+        return 0;
     }
 
     /** Returns false, and prints the reason, if nothing can be removed. */

@@ -1,7 +1,7 @@
 package io.claviger.cli.access;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;

@@ -11,15 +11,15 @@ import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteAdmin.Session;
-import io.claviger.internal.JobAndPoolNames;
-import io.claviger.internal.LimitShares;
-import io.claviger.internal.SessionIdFormat;
+import io.claviger.engine.LimitShares;
+import io.claviger.internal.text.JobAndPoolNames;
+import io.claviger.internal.text.SessionIdFormat;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Creates the output of {@code --json}. Other programs rely on the names of the fields, see
- * {@code docs/reference/command-details.md}: add fields, but never rename them.
+ * {@code docs/reference/output.md}: add fields, but never rename them.
  */
 final class AdminJson {
     private AdminJson() {}

@@ -3,7 +3,7 @@ package io.claviger.cli.admin;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import java.util.List;
 import java.util.stream.Stream;
 

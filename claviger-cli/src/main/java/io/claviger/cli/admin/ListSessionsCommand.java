@@ -13,7 +13,7 @@ import io.claviger.cli.output.TablePrinter.Align;
 import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Session;
-import io.claviger.internal.SessionIdFormat;
+import io.claviger.internal.text.SessionIdFormat;
 import java.util.List;
 
 /** {@code claviger sessions}: lists the sessions of clients that are connected or may reconnect. */

@@ -1,11 +1,12 @@
 package io.claviger.cli.admin;
 
 import io.claviger.Pool;
+import io.claviger.RejectedException;
 import io.claviger.cli.command.TableAdmin;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -23,9 +24,20 @@ final class PoolItemFinder {
         return find(admin::forEachLock, name);
     }
 
-    /** Like the other method, but scans the table only for the name of a pool. */
-    static List<TakenItem> of(TableAdmin table, String name) {
-        return table.isPool(name) ? find(table::forEachLock, name) : List.of();
+    /**
+     * Like the other method, but scans the table only for a name that is free or a pool. An item can be taken out before its
+     * pool is ever used.
+     */
+    static List<TakenItem> of(TableAdmin table, String name, boolean isTaken) {
+        if (table.isPool(name)) {
+            return find(table::forEachLock, name);
+        }
+        try {
+            return isTaken ? List.of() : find(table::forEachLock, name);
+        } catch (RejectedException denied) {
+            // A user of plain locks needs no permission to scan.
+            return List.of();
+        }
     }
 
     private static List<TakenItem> find(BiConsumer<String, Consumer<Lock>> forEachLock, String name) {

@@ -7,8 +7,9 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -16,7 +17,8 @@ import java.util.stream.Stream;
 /** The state of a lock or pool in a DynamoDB table, which knows neither its waiters nor the times of its grants. */
 record TableLockReport(String name, Optional<Lock> lock, List<PoolItemFinder.TakenItem> items) {
     static TableLockReport read(TableAdmin admin, String name) {
-        return new TableLockReport(name, admin.lock(name), PoolItemFinder.of(admin, name));
+        Optional<Lock> lock = admin.lock(name);
+        return new TableLockReport(name, lock, PoolItemFinder.of(admin, name, lock.isPresent()));
     }
 
     /** Returns the lock with this name if it is taken, and the locks of the taken items. */
@@ -55,7 +57,7 @@ record TableLockReport(String name, Optional<Lock> lock, List<PoolItemFinder.Tak
             ShellWords.command(unlock, items.get(0).lock().name())
                     .ifPresent(command -> lines.add("To take one item back: " + command));
         }
-        return lines;
+        return Collections.unmodifiableList(lines);
     }
 
     private static String describe(Lock lock, Claim holder) {

@@ -124,7 +124,7 @@ public final class UnlockCommand extends AdminCommand {
             out().println(
                             unlocker.hasHandOff()
                                     ? "A handed-off lock has no holder that could confirm. To free it at once, add --now"
-                                    : "The holder notices at its next renewal. If it is older than 0.6.0, it then kills its command at once");
+                                    : "The holder notices at its next renewal");
             return wait.isZero() ? 0 : NOTHING;
         }
     }

@@ -8,7 +8,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

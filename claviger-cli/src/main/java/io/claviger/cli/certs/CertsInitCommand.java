@@ -8,7 +8,7 @@ import io.claviger.cli.options.ConfigFileReader;
 import io.claviger.cli.options.YamlFileLocator;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServeCommand;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -4,8 +4,8 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster add}: adds a node to a cluster. */
@@ -23,7 +23,7 @@ final class ClusterAddCommand extends NodeJoinCommand {
     }
 
     @Override
-    List<Node> nodes(RemoteAdmin admin) {
+    List<NodeDetails> nodes(RemoteAdmin admin) {
         int equals = node.indexOf('=');
         if (equals < 1 || equals == node.length() - 1) {
             throw new BadOptionException("'" + node + "' is not NODE=HOST:PORT, as in d=lock4:7660");

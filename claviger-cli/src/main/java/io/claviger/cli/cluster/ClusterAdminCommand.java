@@ -8,9 +8,9 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.ServerBackend;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.AccessDenialReason;
-import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.AccessDenialReason;
+import io.claviger.internal.failure.ConnectFailure;
+import io.claviger.internal.failure.Reasons;
 import java.util.stream.Collectors;
 
 /** Base class of the commands for a cluster. Opens the connection and handles its failures. */

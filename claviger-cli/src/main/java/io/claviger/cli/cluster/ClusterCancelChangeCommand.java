@@ -2,8 +2,8 @@ package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.CommandDefinition;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster cancel}: cancels a membership change. */
@@ -18,7 +18,7 @@ final class ClusterCancelChangeCommand extends MembershipChangeCommand {
     }
 
     @Override
-    List<Node> nodes(RemoteAdmin admin) {
+    List<NodeDetails> nodes(RemoteAdmin admin) {
         return admin.cancelMemberChange();
     }
 }

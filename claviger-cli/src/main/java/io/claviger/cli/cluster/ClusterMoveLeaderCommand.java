@@ -3,8 +3,8 @@ package io.claviger.cli.cluster;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster lead}: moves the leadership to a node. */
@@ -24,7 +24,7 @@ final class ClusterMoveLeaderCommand extends MembershipChangeCommand {
     }
 
     @Override
-    List<Node> nodes(RemoteAdmin admin) {
+    List<NodeDetails> nodes(RemoteAdmin admin) {
         return admin.lead(node);
     }
 }

@@ -3,8 +3,8 @@ package io.claviger.cli.cluster;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster replace}: adds a node again after it has lost its data directory. */
@@ -22,7 +22,7 @@ final class ClusterReplaceCommand extends NodeJoinCommand {
     }
 
     @Override
-    List<Node> nodes(RemoteAdmin admin) {
+    List<NodeDetails> nodes(RemoteAdmin admin) {
         return letIn(admin, node, "");
     }
 }

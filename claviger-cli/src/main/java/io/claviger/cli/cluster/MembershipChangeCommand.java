@@ -5,8 +5,8 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.TablePrinter.Align;
 import io.claviger.cli.output.TablePrinter.Column;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** Base class of the commands that change the members of a cluster, and then print them. */
@@ -19,7 +19,7 @@ abstract class MembershipChangeCommand extends ClusterAdminCommand {
     }
 
     /** Does the work of the command, and returns the nodes after it. */
-    abstract List<Node> nodes(RemoteAdmin admin);
+    abstract List<NodeDetails> nodes(RemoteAdmin admin);
 
     @Override
     int run(RemoteAdmin admin) {
@@ -32,9 +32,9 @@ abstract class MembershipChangeCommand extends ClusterAdminCommand {
         print(RemoteAdmin.nodesOf(failed));
     }
 
-    private void print(List<Node> nodes) {
+    private void print(List<NodeDetails> nodes) {
         TablePrinter table = new TablePrinter(COLUMNS, columns());
-        for (Node node : nodes) {
+        for (NodeDetails node : nodes) {
             table.add(out(), List.of(node.name(), node.address(), node.state()));
         }
         table.finish(out());

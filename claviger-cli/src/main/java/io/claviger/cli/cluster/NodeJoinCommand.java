@@ -2,8 +2,8 @@ package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** Base class of the commands that add a node. They print its progress on standard error. */
@@ -16,7 +16,7 @@ abstract class NodeJoinCommand extends MembershipChangeCommand {
     }
 
     /** See {@link RemoteAdmin#letIn}. */
-    final List<Node> letIn(RemoteAdmin admin, String node, String address) {
+    final List<NodeDetails> letIn(RemoteAdmin admin, String node, String address) {
         return admin.letIn(node, address, progress -> print(TerminalText.of("node " + node + " " + progress)));
     }
 

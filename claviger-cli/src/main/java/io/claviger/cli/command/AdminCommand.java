@@ -2,7 +2,7 @@ package io.claviger.cli.command;
 
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 
 /** Base class of the commands that inspect or administer a server or a database. */
 public abstract class AdminCommand extends CliCommand {

@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;

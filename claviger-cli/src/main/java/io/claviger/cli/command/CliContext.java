@@ -1,10 +1,10 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.process.Signals;
-import io.claviger.internal.ConnectDetails;
-import io.claviger.internal.ConnectFailure;
-import io.claviger.internal.FilePathParser;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.failure.ConnectDetails;
+import io.claviger.internal.failure.ConnectFailure;
+import io.claviger.internal.text.FilePathParser;
+import io.claviger.internal.text.StrayCharacters;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.InputStream;
@@ -38,6 +38,11 @@ public record CliContext(
         OutputStream out = new FileOutputStream(FileDescriptor.out);
         return new CliContext(
                 System.getenv(), Path.of("/etc/claviger"), new BackendClientFactory(), Signals::handle, System.in, out);
+    }
+
+    /** Returns this context with other variables. */
+    public CliContext withEnvironment(Map<String, String> variables) {
+        return new CliContext(variables, hostFolder, clientFactory, signals, in, out);
     }
 
     /** Returns the directory with the user's configuration; empty if the user has no home directory. */

@@ -4,7 +4,7 @@ import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import io.claviger.spi.Validity;
 import java.io.IOException;
 import java.net.InetAddress;

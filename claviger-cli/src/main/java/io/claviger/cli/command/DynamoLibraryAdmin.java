@@ -9,7 +9,7 @@ import io.claviger.client.RemoteAdmin.Urgency;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.NativeLockAdmin;
 import io.claviger.engine.Command;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import java.util.Optional;
 import java.util.function.Consumer;
 

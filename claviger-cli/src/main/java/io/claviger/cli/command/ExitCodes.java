@@ -1,8 +1,8 @@
 package io.claviger.cli.command;
 
 import io.claviger.RejectedException;
-import io.claviger.internal.AccessDenialReason;
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.AccessDenialReason;
+import io.claviger.internal.failure.Reasons;
 
 /** The exit statuses of the commands. The commands under a lock rarely use the numbers above 100. */
 public final class ExitCodes {

@@ -1,5 +1,6 @@
 package io.claviger.cli.command;
 
+import io.claviger.cli.options.ArgumentEncoding;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.engine.EngineLimits;
@@ -23,9 +24,7 @@ public final class LockNameValidator {
             if (name.isEmpty()) {
                 throw new BadOptionException("the name of a lock is empty");
             }
-            if (name.indexOf('\uFFFD') >= 0) {
-                throw new BadOptionException("the locale cannot represent the name " + shown + ". Set LC_ALL=C.UTF-8");
-            }
+            ArgumentEncoding.check("name", name);
             if (!EngineLimits.isWellFormed(name, EngineLimits.MAX_NAME_LENGTH)) {
                 throw new BadOptionException(
                         "a name has " + name.length() + " characters. The limit is " + EngineLimits.MAX_NAME_LENGTH);

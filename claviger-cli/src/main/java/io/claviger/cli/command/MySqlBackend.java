@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.LockClient;
 import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import io.claviger.mysql.MySqlConfig;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -64,7 +64,6 @@ public final class MySqlBackend extends DatabaseBackend {
 
         if (parsed == null) {
             LibraryLogSilencer.install();
-            MySqlWarningPrinter.install();
             try {
                 parsed = MariaDbDriverLoader.parse(url());
             } catch (IllegalArgumentException e) {

@@ -4,8 +4,8 @@ import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.Reasons;
-import io.claviger.internal.UrlFailure;
+import io.claviger.internal.failure.Reasons;
+import io.claviger.internal.failure.UrlFailure;
 import java.util.function.Consumer;
 
 /** The backend of a URL with any other scheme. It is a mistake, unless a provider on the class path has that scheme. */

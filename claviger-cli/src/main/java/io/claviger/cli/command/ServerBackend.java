@@ -23,7 +23,12 @@ public final class ServerBackend extends Backend {
 
     @Override
     LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
-        return config(connection).toBuilder().onRefusal(refusals).build().connect();
+        RemoteConfig config = config(connection).toBuilder().onRefusal(refusals).build();
+        try {
+            return config.connect();
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException(String.valueOf(e.getMessage()));
+        }
     }
 
     @Override
@@ -48,6 +53,8 @@ public final class ServerBackend extends Backend {
         options.label.ifPresent(builder::label);
         if (options.isTls()) {
             builder.tls(tls(options, config.tls()));
+        } else if (options.tls.isPresent()) {
+            builder.passwordWithoutTls(true);
         }
         options.secret()
                 .ifPresent(secret -> options.passwordFile.ifPresentOrElse(

@@ -2,7 +2,7 @@ package io.claviger.cli.doctor;
 
 import io.claviger.cli.certs.SubjectAltNames;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** Checks the dates and the names of a certificate. */
 final class CertificateCheck {
     /** The warning comes this long before a certificate expires. */
-    private static final Duration NOTICE = Duration.ofDays(30);
+    static final Duration NOTICE = Duration.ofDays(30);
 
     private final FindingsPrinter findings;
 

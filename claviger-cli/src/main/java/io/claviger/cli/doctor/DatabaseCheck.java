@@ -3,7 +3,6 @@ package io.claviger.cli.doctor;
 import io.claviger.ClavigerException;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
-import io.claviger.cli.command.MySqlWarningPrinter;
 import io.claviger.cli.command.PostgresBackend;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteAdmin;
@@ -35,9 +34,10 @@ final class DatabaseCheck {
                 return true;
             }
             findings.ok("It is writable and has Claviger's tables, and this user may read and write them");
-            for (String warning : admin.warnings()) {
-                findings.fault(warning);
-                MySqlWarningPrinter.omit(warning);
+            admin.warnings().forEach(findings::fault);
+            if (!Durability.DATABASE.is(status.durability()) && admin.warnings().isEmpty()) {
+                findings.ok("It does not flush each commit, so a restart ends all locks. To keep them, set"
+                        + " innodb_flush_log_at_trx_commit = 1 and sync_binlog = 1");
             }
             if (status.waiters() >= COSTLY_QUEUE) {
                 mentionLongestQueue(admin, findings);
@@ -74,8 +74,9 @@ final class DatabaseCheck {
                     + " is faster. To upgrade, apply the SQL of claviger schema again");
         }
         if (!Durability.DATABASE.is(status.durability())) {
-            findings.fault("The database runs without fsync. After a power failure it may grant a lock that is"
-                    + " still held. Set fsync = on in postgresql.conf");
+            findings.fault("The database runs without fsync, so a power failure can damage it, and a job can run again."
+                    + " Set fsync = on in postgresql.conf. Otherwise apply the SQL of claviger schema again, so that"
+                    + " the locks pause after a crash");
         }
     }
 }

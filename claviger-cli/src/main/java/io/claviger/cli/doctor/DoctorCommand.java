@@ -28,7 +28,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /** {@code claviger doctor}: checks the configuration of this host, its server, and the servers that it uses. */
@@ -80,7 +79,7 @@ public final class DoctorCommand extends CliCommand {
                     + ". Only options, variables and defaults apply");
         }
         checkSecrets(connection.secretFiles(), findings);
-        checkPlaceholders(spec, findings);
+        checkPlaceholders(findings);
         Set<Integer> usedPorts = new HashSet<>();
         try {
             ConnectivityCheck client =
@@ -104,7 +103,7 @@ public final class DoctorCommand extends CliCommand {
     private List<Path> existing(String name, FindingsPrinter findings) {
         List<Path> files = YamlFileLocator.existing(context.folders(), name);
         files.forEach(
-                found -> YamlFileLocator.warning(found).ifPresent(warning -> findings.fault("Claviger is " + warning)));
+                found -> YamlFileLocator.conflict(found).ifPresent(conflict -> findings.fault(sentence(conflict))));
         return files;
     }
 
@@ -114,7 +113,6 @@ public final class DoctorCommand extends CliCommand {
         CommandLine serve = Objects.requireNonNull(spec.parent().subcommands().get("serve"));
         try {
             serve.parseArgs(arguments);
-            checkPlaceholders(serve.getCommandSpec(), findings);
             ServeCommand command = serve.getCommand();
             ServerConfig config = command.config();
             if (config.dataDirectory().filter(DoctorCommand::isOfAnotherUser).isPresent()) {
@@ -134,10 +132,14 @@ public final class DoctorCommand extends CliCommand {
         }
     }
 
-    private void checkPlaceholders(CommandSpec command, FindingsPrinter findings) {
+    private void checkPlaceholders(FindingsPrinter findings) {
         ((OptionSources) spec.defaultValueProvider())
-                .placeholderWarnings(command)
-                .forEach(warning -> findings.fault(Character.toUpperCase(warning.charAt(0)) + warning.substring(1)));
+                .placeholderWarnings(spec)
+                .forEach(warning -> findings.fault(sentence(warning)));
+    }
+
+    private static String sentence(String message) {
+        return Character.toUpperCase(message.charAt(0)) + message.substring(1);
     }
 
     private static boolean isOfAnotherUser(Path directory) {

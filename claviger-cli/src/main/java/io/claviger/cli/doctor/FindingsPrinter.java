@@ -1,7 +1,7 @@
 package io.claviger.cli.doctor;
 
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.PrintWriter;
 import java.util.HashSet;

@@ -2,12 +2,12 @@ package io.claviger.cli.doctor;
 
 import io.claviger.ServerAddress;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.internal.OsErrorCode;
+import io.claviger.cli.serve.ServerFileCheck;
+import io.claviger.internal.failure.OsErrorCode;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ListenAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.cluster.port.NodeAddress;
-import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.security.NodeCaValidator;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.PemFile;
@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
@@ -70,20 +71,17 @@ final class ServerSetupCheck {
     /** Reads all files as the server does. */
     private boolean readsAllFiles() {
         try {
-            if (config.cluster().isPresent()) {
-                NodeCaValidator.check(config.security(), nodeCa()).ifPresent(findings::fault);
+            ServerFileCheck.readAll(config);
+            ServerFileCheck.expiringBefore(Instant.now().plus(CertificateCheck.NOTICE), config)
+                    .forEach(findings::fault);
+            if (config.cluster().isPresent() && ServerFileCheck.nodeCa(config).isEmpty()) {
+                NodeCaValidator.withoutCa(config.security()).ifPresent(findings::fault);
             }
-            ConnectionSecurityGuard.open(config.security(), config.maxConnections())
-                    .close();
             return true;
         } catch (BadSecurityFileException unusable) {
             findings.unusable(unusable);
             return false;
         }
-    }
-
-    private Optional<Path> nodeCa() {
-        return config.cluster().flatMap(ClusterConfig::tls).map(ClusterConfig.NodeTls::authority);
     }
 
     private void checkCertificate(Path file) {
@@ -94,7 +92,7 @@ final class ServerSetupCheck {
                     .map(ServerAddress::host)
                     .toList();
             boolean isGood = new CertificateCheck(findings).check("the server on this host", own, hosts);
-            Optional<Path> ca = nodeCa();
+            Optional<Path> ca = ServerFileCheck.nodeCa(config);
             if (ca.isPresent() && !isSigned(own, ca.get())) {
                 findings.fault("The certificate " + file + " is not signed by " + ca.get()
                         + ", so the other nodes refuse it. Set node-ca to the CA that has signed it.");

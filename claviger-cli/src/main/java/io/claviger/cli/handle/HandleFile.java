@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.internal.SecretMasker;
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.TextFileDecoder;
+import io.claviger.internal.text.SecretMasker;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.TextFileDecoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteConfig;
 import io.claviger.engine.OwnerKey;
-import io.claviger.internal.UrlEncodedFields;
+import io.claviger.internal.text.UrlEncodedFields;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HexFormat;

@@ -3,10 +3,10 @@ package io.claviger.cli.kv;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import io.claviger.cli.options.ArgumentEncoding;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.LockFormatter;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.JsonErrorPosition;
+import io.claviger.internal.text.JsonErrorPosition;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import java.io.IOException;
@@ -32,10 +32,7 @@ public final class KvArgumentValidator {
     }
 
     private static String representable(String what, String text, int maxLength) {
-        if (text.indexOf('\uFFFD') >= 0) {
-            throw new BadOptionException("the locale cannot represent the " + what + " " + LockFormatter.quoted(text)
-                    + ". Set LC_ALL=C.UTF-8");
-        }
+        ArgumentEncoding.check(what, text);
         if (!EngineLimits.isWellFormed(text, maxLength)) {
             throw new BadOptionException(
                     "the " + what + " has " + text.length() + " characters. The limit is " + maxLength);

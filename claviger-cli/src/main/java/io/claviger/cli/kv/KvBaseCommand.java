@@ -15,7 +15,7 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.KeyValueStore;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 
 /** Base class of the key-value commands. Opens the store, and turns failures into messages and exit statuses. */
 abstract class KvBaseCommand extends CliCommand {

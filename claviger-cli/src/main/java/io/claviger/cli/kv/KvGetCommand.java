@@ -10,7 +10,7 @@ import io.claviger.cli.output.JsonPrinter;
 import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.OsErrorCode;
+import io.claviger.internal.failure.OsErrorCode;
 import io.claviger.kv.Entry;
 import java.io.IOException;
 

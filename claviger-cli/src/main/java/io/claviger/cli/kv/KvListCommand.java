@@ -15,7 +15,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ListOptions;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import java.util.List;
 
 /** {@code claviger kv list}: lists the records in the order of their keys. */

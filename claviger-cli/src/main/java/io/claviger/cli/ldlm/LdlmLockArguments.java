@@ -1,7 +1,7 @@
 package io.claviger.cli.ldlm;
 
 import io.claviger.cli.process.OneLineEscaper;
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

@@ -2,12 +2,10 @@ package io.claviger.cli.ldlm;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServerLogging;
 import io.claviger.cli.serve.ServerProcess;
-import io.claviger.internal.PlaceholderDetector;
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
@@ -90,10 +88,6 @@ public final class LdlmServer {
         ServerLogging.useJson(Level.convertAnSLF4JLevel(options.logLevel));
         Logger log = LoggerFactory.getLogger(LdlmServer.class);
         ServerConfig config = config(options);
-        if (PlaceholderDetector.isWhole(options.password)) {
-            log.warn(
-                    "{} Write the password itself, or use password_file", OptionSources.placeholderWarning("password"));
-        }
         ServerProcess.run(
                 config,
                 server -> logStarted(server, config.security(), log),
@@ -153,7 +147,8 @@ public final class LdlmServer {
         if ((options.tlsCert == null) != (options.tlsKey == null)) {
             throw new BadOptionException("--tls_cert and --tls_key need each other");
         }
-        Security.Builder security = Security.builder();
+        // Like the original, this server leaves its protection to the user.
+        Security.Builder security = Security.builder().insecure(true);
         if (options.tlsCert != null && options.tlsKey != null) {
             security.tls(options.tlsCert, options.tlsKey);
         } else if (options.clientCertVerify || options.clientCa != null) {

@@ -1,9 +1,8 @@
 package io.claviger.cli.lynk;
 
 import io.claviger.ClavigerException;
-import io.claviger.cli.lynk.LynkArgumentParser.HelpText;
+import io.claviger.cli.argparse.UsageException;
 import io.claviger.cli.lynk.LynkArgumentParser.Invocation;
-import io.claviger.cli.lynk.LynkArgumentParser.UsageError;
 import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
@@ -35,7 +34,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class LynkCli {
     private static final int FAILED = 1;
-    private static final int USAGE = 2;
 
     /** Connects to DynamoDB. Tests use their own implementation. */
     interface DynamoConnector {
@@ -66,18 +64,14 @@ public final class LynkCli {
     }
 
     int execute(String... args) {
-        LynkArgumentParser.ParsedCommandLine parsed = LynkArgumentParser.parse(args);
-        if (parsed instanceof HelpText help) {
-            out.print(help.text());
-            out.flush();
-            return 0;
-        }
-        if (parsed instanceof UsageError wrong) {
-            err.print(wrong.text());
-            return USAGE;
+        Invocation invocation;
+        try {
+            invocation = LynkArgumentParser.parse(args);
+        } catch (UsageException usage) {
+            return usage.report(out, err);
         }
         try (DynamoTables tables = connector.open()) {
-            perform((Invocation) parsed, tables);
+            perform(invocation, tables);
             return 0;
         } catch (ClavigerException | IllegalArgumentException e) {
             out.flush();

@@ -89,7 +89,7 @@ public final class ArgumentRules implements IParameterPreprocessor {
         }
         List<String> moved = new ArrayList<>(words);
         moved.add(0, moved.remove(at));
-        return moved;
+        return Collections.unmodifiableList(moved);
     }
 
     private static boolean isOfEveryCommand(String word) {

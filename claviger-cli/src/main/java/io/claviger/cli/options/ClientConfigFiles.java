@@ -1,15 +1,13 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.options.OptionSources.SourcedValue;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -21,6 +19,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * the {@code password-file} of the files, and {@code --tls=false} replaces their certificates.
  *
  * <p>The password and the TLS options of a file apply only to its kind of backend: a server, PostgreSQL, or MySQL and MariaDB.
+ * The password goes only to a host of the file's URL, or to a host that the file's CA verifies.
  */
 public final class ClientConfigFiles {
     public static final String NAME = "client.yaml";
@@ -30,7 +29,9 @@ public final class ClientConfigFiles {
     /** Matches the URLs of locks that need neither TLS nor a password. */
     private static final String NO_SERVER = "(dynamodb|claviger\\+unix):.*";
 
-    private static final Set<String> CREDENTIALS = Set.of("password", "tls");
+    private static final String PASSWORD = "password";
+    private static final String TLS = "tls";
+    private static final Set<String> CREDENTIALS = Set.of(PASSWORD, TLS);
 
     private final List<Path> paths;
     private @Nullable List<Map<String, SourcedValue>> files;
@@ -39,13 +40,14 @@ public final class ClientConfigFiles {
         this.paths = YamlFileLocator.existing(folders, NAME);
     }
 
-    /** Returns the warnings about the files that have been read. */
-    List<String> warnings() {
-        List<String> warnings = new ArrayList<>();
+    /** @throws BadOptionException if the files have been read, and one of them hides another */
+    void refuseConflicts() {
         for (Path file : files == null ? List.<Path>of() : paths) {
-            YamlFileLocator.warning(file).ifPresent(warnings::add);
+            Optional<String> conflict = YamlFileLocator.conflict(file);
+            if (conflict.isPresent()) {
+                throw new BadOptionException(conflict.get());
+            }
         }
-        return warnings;
     }
 
     /**
@@ -66,29 +68,64 @@ public final class ClientConfigFiles {
             return null;
         }
         String group = group(OptionSources.key(option));
-        Optional<String> url = given.apply(option.command().findOption(URL));
-        boolean isReplaced = connection.stream()
-                .anyMatch(other -> group(OptionSources.key(other)).equals(group)
-                        && given.apply(other).isPresent());
-        return isReplaced
-                ? null
-                : (CREDENTIALS.contains(group) ? ofSameKind(files(connection), url) : files(connection))
-                        .stream()
-                                .filter(file -> file.keySet().stream()
-                                        .anyMatch(key -> group(key).equals(group)))
-                                .findFirst()
-                                .map(file -> file.get(OptionSources.key(option)))
-                                .orElse(null);
+        Map<String, SourcedValue> file = source(group, option.command(), given);
+        return file == null ? null : file.get(OptionSources.key(option));
     }
 
-    /** Returns the files for the kind of backend that the URL in effect names. */
-    private static List<Map<String, SourcedValue>> ofSameKind(
-            List<Map<String, SourcedValue>> all, Optional<String> givenUrl) {
-        String url = givenUrl.orElse(firstUrl(all));
-        return IntStream.range(0, all.size())
-                .filter(at -> isSameKind(firstUrl(all.subList(at, all.size())), url))
-                .mapToObj(all::get)
-                .toList();
+    /** Returns the file from which a group of options comes; null if there is none. */
+    private @Nullable Map<String, SourcedValue> source(
+            String group, CommandSpec command, Function<OptionSpec, Optional<String>> given) {
+        List<OptionSpec> connection = ofConnection(command);
+        for (OptionSpec other : connection) {
+            if (group(OptionSources.key(other)).equals(group)
+                    && given.apply(other).isPresent()) {
+                return null;
+            }
+        }
+        List<Map<String, SourcedValue>> all = files(connection);
+        String url = given.apply(command.findOption(URL)).orElse(firstUrl(all));
+        for (int at = 0; at < all.size(); at++) {
+            Map<String, SourcedValue> file = all.get(at);
+            String ownUrl = firstUrl(all.subList(at, all.size()));
+            if (!has(file, group) || (CREDENTIALS.contains(group) && !isSameKind(ownUrl, url))) {
+                continue;
+            }
+            if (!group.equals(PASSWORD)
+                    || ownUrl.isEmpty()
+                    || ownUrl.equals(url)
+                    || ConnectionUrls.hosts(ownUrl).containsAll(ConnectionUrls.hosts(url))
+                    || isVerified(all.subList(at, all.size()), source(TLS, command, given))
+                    || hasCa(file, given.apply(command.findOption("--tls-ca")))) {
+                return file;
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether the TLS options in effect have the CA of these files. */
+    private static boolean isVerified(List<Map<String, SourcedValue>> files, @Nullable Map<String, SourcedValue> tls) {
+        return tls != null && tls.containsKey("tls-ca") && files.contains(tls);
+    }
+
+    /** Returns whether a file names the CA that was given. A user who passes a certificate must repeat the CA. */
+    private static boolean hasCa(Map<String, SourcedValue> file, Optional<String> given) {
+        SourcedValue own = file.get("tls-ca");
+        return own != null
+                && given.isPresent()
+                && own.folder()
+                        .resolve(own.text())
+                        .toAbsolutePath()
+                        .normalize()
+                        .equals(Path.of(given.get()).toAbsolutePath().normalize());
+    }
+
+    private static boolean has(Map<String, SourcedValue> file, String group) {
+        for (String key : file.keySet()) {
+            if (group(key).equals(group)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static boolean isSameKind(String url, String other) {

@@ -2,8 +2,8 @@ package io.claviger.cli.options;
 
 import io.claviger.cli.options.OptionSources.SourcedValue;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.TypoSuggester;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.TypoSuggester;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

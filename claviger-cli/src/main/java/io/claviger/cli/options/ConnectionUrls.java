@@ -1,16 +1,19 @@
 package io.claviger.cli.options;
 
-import static io.claviger.internal.SecretMasker.HIDDEN;
+import static io.claviger.internal.text.SecretMasker.HIDDEN;
 
-import io.claviger.internal.PlaceholderDetector;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.PlaceholderDetector;
+import io.claviger.internal.text.StrayCharacters;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,6 +38,8 @@ public final class ConnectionUrls {
     private static final Pattern FILE =
             Pattern.compile("([?&](?:password-file|ca|cert|key|sslrootcert|sslcert|sslkey|ssl-ca)=)([^&]+)");
 
+    private static final Pattern HOST_OPTION = Pattern.compile("(?i)[?&](?:host|hostaddr|service)=([^&]*)");
+
     private static final Pattern PASSWORD_FILE = Pattern.compile("([?&]password-file=)([^&]+)");
 
     private ConnectionUrls() {}
@@ -48,6 +53,26 @@ public final class ConnectionUrls {
     public static boolean isMySql(String url) {
         Matcher database = DATABASE.matcher(StrayCharacters.remove(url));
         return database.matches() && database.group(1) != null;
+    }
+
+    /**
+     * Returns the hosts that a URL names, also in libpq's options. The usual addresses of loopback count as
+     * {@code localhost}, and a URL without a host has the empty one.
+     */
+    static Set<String> hosts(String url) {
+        String[] locationAndQuery = QUERY.split(StrayCharacters.remove(url), 2);
+        StringBuilder lists = new StringBuilder(
+                locationAndQuery[0].replaceFirst("(?s)^[\\w+:]*://(.*@)?", "").split("/", 2)[0]);
+        Matcher option = HOST_OPTION.matcher(url);
+        while (option.find()) {
+            lists.append(',').append(option.group(1));
+        }
+        Set<String> hosts = new HashSet<>();
+        for (String entry : lists.toString().toLowerCase(Locale.ROOT).split(",", -1)) {
+            String host = entry.strip().replaceFirst(":[0-9]*$", "");
+            hosts.add(host.equals("127.0.0.1") || host.equals("[::1]") ? "localhost" : host);
+        }
+        return hosts;
     }
 
     /** Returns a valid URL without its passwords, for a printed command. The other options stay. */

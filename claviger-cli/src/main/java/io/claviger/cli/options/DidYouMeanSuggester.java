@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.internal.TypoSuggester;
+import io.claviger.internal.text.TypoSuggester;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.claviger.cli.options;
 
-import io.claviger.internal.BooleanParser;
-import io.claviger.internal.FilePathParser;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.BooleanParser;
+import io.claviger.internal.text.FilePathParser;
+import io.claviger.internal.text.StrayCharacters;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;

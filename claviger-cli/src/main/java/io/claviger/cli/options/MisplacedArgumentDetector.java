@@ -1,8 +1,8 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.options.ArgumentSplitter.ParsedWord;
-import io.claviger.internal.BooleanParser;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.BooleanParser;
+import io.claviger.internal.text.Durations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,21 +40,50 @@ public final class MisplacedArgumentDetector {
     /**
      * Checks a command line that picocli has accepted.
      *
-     * @return the warnings
      * @throws BadOptionException if a word would be misread
      */
-    public static List<String> check(ParseResult parsed, CommandSpec command) {
+    public static void check(ParseResult parsed, CommandSpec command) {
         MisplacedArgumentDetector line = new MisplacedArgumentDetector(command, parsed.originalArgs());
         line.checkHelp();
-        // Only run takes any number of names. For the other commands, one word too many is an error anyway.
-        if (!line.isRun() || requestsHelp(parsed)) {
-            return List.of();
-        }
-        if (!line.hasSeparator) {
+        if (line.isRun() && !requestsHelp(parsed) && !line.hasSeparator) {
             throw new BadOptionException(line.missingCommand());
         }
-        boolean isLiteral = command.findOption(SuspectNameDetector.LITERAL).getValue();
-        return isLiteral ? List.of() : line.checkNames();
+    }
+
+    /**
+     * Checks the names of {@code run}. For the other commands, one word too many is an error anyway.
+     *
+     * @throws BadOptionException if a stray word would be one more lock
+     */
+    public static void checkNames(CommandSpec run) {
+        MisplacedArgumentDetector line = of(run);
+        for (int at = 0; at < line.words.size(); at++) {
+            Optional<String> problem = line.strayWord(at);
+            if (problem.isPresent()) {
+                throw SuspectNameDetector.refusal(problem.get());
+            }
+        }
+    }
+
+    /** Returns the names of {@code run} without the stray words, and without the numbers or units that belong to those. */
+    public static List<String> intendedNames(CommandSpec run) {
+        MisplacedArgumentDetector line = of(run);
+        List<String> names = new ArrayList<>();
+        boolean isStray = false;
+        for (int at = 0; at < line.words.size(); at++) {
+            ParsedWord word = line.words.get(at);
+            isStray = line.strayWord(at).isPresent()
+                    || (isStray && (startsWithDigit(word.text()) || isUnit(word.text())));
+            if (word.isArgument() && !isStray) {
+                names.add(word.text());
+            }
+        }
+        return names;
+    }
+
+    private static MisplacedArgumentDetector of(CommandSpec command) {
+        return new MisplacedArgumentDetector(
+                command, command.commandLine().getParseResult().originalArgs());
     }
 
     private static boolean requestsHelp(ParseResult parsed) {
@@ -146,35 +175,13 @@ public final class MisplacedArgumentDetector {
         return NO_COMMAND;
     }
 
-    private List<String> checkNames() {
-        int names = arguments(words.size());
-        List<String> warnings = new ArrayList<>();
-        for (int at = 0, seen = 0; names > 1 && at < words.size(); at++) {
-            if (!words.get(at).isArgument()) {
-                continue;
-            }
-            Optional<String> option = optionWithoutHyphens(at);
-            if (option.isPresent()) {
-                // Scripts that are older than the option --limit may have such a name.
-                if (!words.get(at).text().matches("(?is)limit(=.*)?")) {
-                    throw SuspectNameDetector.refusal(option.get());
-                }
-                warnings.add(oneMoreLock(at, option.get()));
-            }
-            Optional<String> part = partOfOption(at);
-            if (++seen < names && part.isPresent()) {
-                throw SuspectNameDetector.refusal(part.get());
-            }
-            if (part.isPresent()) {
-                warnings.add(oneMoreLock(at, part.get()));
-            }
+    /** Describes a word that would be one more lock. A single name is always meant as one. */
+    private Optional<String> strayWord(int at) {
+        boolean isLiteral = command.findOption(SuspectNameDetector.LITERAL).getValue();
+        if (isLiteral || !words.get(at).isArgument() || arguments(words.size()) < 2) {
+            return Optional.empty();
         }
-        return warnings;
-    }
-
-    private String oneMoreLock(int at, String problem) {
-        return "WARNING: '" + words.get(at).text() + "' is taken as one more lock. " + problem + ". "
-                + SuspectNameDetector.LITERAL + " omits this warning";
+        return optionWithoutHyphens(at).or(() -> partOfOption(at));
     }
 
     /**

@@ -1,11 +1,11 @@
 package io.claviger.cli.options;
 
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.BooleanParser;
-import io.claviger.internal.Durations;
-import io.claviger.internal.FilePathParser;
-import io.claviger.internal.LimitShares;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.engine.LimitShares;
+import io.claviger.internal.text.BooleanParser;
+import io.claviger.internal.text.Durations;
+import io.claviger.internal.text.FilePathParser;
+import io.claviger.internal.text.StrayCharacters;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.BooleanParser;
-import io.claviger.internal.FilePathParser;
-import io.claviger.internal.PlaceholderDetector;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.BooleanParser;
+import io.claviger.internal.text.FilePathParser;
+import io.claviger.internal.text.PlaceholderDetector;
+import io.claviger.internal.text.StrayCharacters;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ public final class OptionSources implements IDefaultValueProvider {
     private static final Set<String> EXACT = Set.of(PASSWORD, FileOptionResolver.DATA_DIRECTORY);
 
     /** Options that control the configuration. A configuration file cannot contain them. */
-    private static final Set<String> NOT_IN_FILE = Set.of(CONFIG, "--print-config");
+    private static final Set<String> NOT_IN_FILE = Set.of(CONFIG, "--print-config", "--check");
 
     private final Map<String, String> environment;
     private final ClientConfigFiles clientFiles;
@@ -93,17 +93,9 @@ public final class OptionSources implements IDefaultValueProvider {
         return text(option, value);
     }
 
-    /** Returns the warnings about the sources that have been read. */
-    public List<String> warnings() {
-        // The class archives cannot hold the lambdas of this class, so each one would slow the start.
-        List<String> warnings = new ArrayList<>(clientFiles.warnings());
-        for (String name : files.keySet()) {
-            if (isBlank(Path.of(configFile(name)))) {
-                warnings.add("the configuration file " + TerminalText.of(name) + " is empty, so the defaults apply,"
-                        + " also for the data directory. Restore the file, or write a comment into it");
-            }
-        }
-        return warnings;
+    /** @throws BadOptionException if a command has read a client's file that hides one with the other ending */
+    public void refuseConflicts() {
+        clientFiles.refuseConflicts();
     }
 
     /** A template or a redirection that has failed leaves such a file. */
@@ -116,15 +108,18 @@ public final class OptionSources implements IDefaultValueProvider {
         }
     }
 
-    /** Returns a warning for each password of a command that is a placeholder, from any source. Its arguments must be parsed. */
+    /** Returns a warning for each password of a client that is a placeholder, from any source. Its arguments must be parsed. */
     public List<String> placeholderWarnings(CommandSpec command) {
         List<String> warnings = new ArrayList<>();
+        OptionSpec url = command.findOption(URL);
+        if (url == null) {
+            return warnings;
+        }
         OptionSpec password = command.findOption(PASSWORD);
         if (password != null && PlaceholderDetector.isWhole(textOf(password).orElse(""))) {
             warnings.add(placeholderWarning(password));
         }
-        OptionSpec url = command.findOption(URL);
-        if (url != null && ConnectionUrls.hasPlaceholderAsPassword(textOf(url).orElse(""))) {
+        if (ConnectionUrls.hasPlaceholderAsPassword(textOf(url).orElse(""))) {
             warnings.add(placeholderWarning(url));
         }
         return warnings;
@@ -135,13 +130,8 @@ public final class OptionSources implements IDefaultValueProvider {
                 .filter(value -> option.originalStringValues().isEmpty())
                 .map(SourcedValue::source)
                 .orElse(option.longestName());
-        return placeholderWarning(TerminalText.of(source)) + " Write the password itself, or use password-file";
-    }
-
-    /** Returns the warning for a password that is a placeholder, without a remedy. It does not show the password. */
-    public static String placeholderWarning(String source) {
-        return "the password (" + source
-                + ") looks like a placeholder. Claviger does not expand it, so that very text is" + " the password.";
+        return "the password (" + TerminalText.of(source) + ") looks like a placeholder. Claviger does not expand it,"
+                + " so that very text is the password. Write the password itself, or use password-file";
     }
 
     private String text(OptionSpec option, SourcedValue value) {
@@ -224,10 +214,19 @@ public final class OptionSources implements IDefaultValueProvider {
                 ? clientFiles.find(option, this::given)
                 // ConfigFileReader loads the YAML library, so it is used only if there is a file.
                 : given(config)
-                        .map(name -> files.computeIfAbsent(
-                                name, file -> ConfigFileReader.readOptions(configFile(file), inFile(option.command()))))
+                        .map(name -> files.computeIfAbsent(name, file -> readConfig(file, option.command())))
                         .map(file -> file.get(key(option)))
                         .orElse(null);
+    }
+
+    private Map<String, SourcedValue> readConfig(String name, CommandSpec command) {
+        String file = configFile(name);
+        if (isBlank(Path.of(file))) {
+            throw new BadOptionException(
+                    "the configuration file " + TerminalText.of(name) + " is empty, so the server"
+                            + " would have no password, and another data directory. Restore the file, or write a comment into it");
+        }
+        return ConfigFileReader.readOptions(file, inFile(command));
     }
 
     private String configFile(String name) {

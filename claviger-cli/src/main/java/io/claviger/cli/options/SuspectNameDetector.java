@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import java.util.Optional;
 
 /**

@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine;

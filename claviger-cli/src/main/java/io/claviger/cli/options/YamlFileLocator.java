@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds configuration files, whose names end with {@code .yaml} or {@code .yml}. If both exist, the first is used. */
+/** Finds configuration files, whose names end with {@code .yaml} or {@code .yml}. */
 public final class YamlFileLocator {
     private static final String LONG = ".yaml";
     private static final String SHORT = ".yml";
@@ -33,13 +33,13 @@ public final class YamlFileLocator {
         return files;
     }
 
-    /** Returns a warning if a file hides the one with the other ending. */
-    public static Optional<String> warning(Path file) {
+    /** Describes the problem if there is also a file with the other ending. */
+    public static Optional<String> conflict(Path file) {
         Optional<Path> alternative = withOtherExtension(file);
         return alternative.isEmpty() || isSame(file, alternative.get())
                 ? Optional.empty()
-                : Optional.of("ignoring " + alternative.get() + ", because " + file.getFileName()
-                        + " is beside it. Keep only one of the two");
+                : Optional.of("there are both " + file + " and "
+                        + alternative.get().getFileName() + ". Keep only one of the two");
     }
 
     /** Returns the file with the other ending; empty if it does not exist. */

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Prints JSON documents in one line. Escapes all characters that would control a terminal. */
+/** Prints JSON documents in one line. Escapes all that would control a terminal, or the runner of a pipeline. */
 public final class JsonPrinter {
     private static final Gson GSON =
             new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
@@ -71,8 +71,9 @@ public final class JsonPrinter {
     }
 
     /**
-     * Escapes the characters that gson does not: the control characters from U+007F to U+009F, and single surrogates.
-     * gson writes a text in parts, but never cuts a pair of surrogates.
+     * Escapes the characters that gson does not: the control characters from U+007F to U+009F, format characters,
+     * single surrogates, and the second character of {@code ##}, with which the commands of runners begin. gson writes a
+     * text in parts, but cuts it only at its own escapes.
      */
     private static final class EscapingWriter extends FilterWriter {
         EscapingWriter(Writer out) {
@@ -85,14 +86,21 @@ public final class JsonPrinter {
             for (int i = from; i < from + length; ) {
                 int c = text.codePointAt(i);
                 int next = i + Character.charCount(c);
-                if (Character.isISOControl(c) || (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE)) {
+                if (isUnprintable(c) || (c == '#' && i > from && text.charAt(i - 1) == '#')) {
                     out.write(text, written, i - written);
-                    out.write(String.format("\\u%04x", c));
+                    for (char unit : Character.toChars(c)) {
+                        out.write(String.format("\\u%04x", (int) unit));
+                    }
                     written = next;
                 }
                 i = next;
             }
             out.write(text, written, from + length - written);
+        }
+
+        private static boolean isUnprintable(int c) {
+            int type = Character.getType(c);
+            return type == Character.CONTROL || type == Character.FORMAT || type == Character.SURROGATE;
         }
     }
 }

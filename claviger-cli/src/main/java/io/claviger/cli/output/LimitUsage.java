@@ -2,7 +2,7 @@ package io.claviger.cli.output;
 
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
-import io.claviger.internal.LimitShares;
+import io.claviger.engine.LimitShares;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

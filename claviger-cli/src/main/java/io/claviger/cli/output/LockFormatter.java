@@ -4,7 +4,7 @@ import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.Wait;
-import io.claviger.internal.LimitShares;
+import io.claviger.engine.LimitShares;
 import io.claviger.wire.DetachedSessionMarker;
 import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import io.claviger.wire.ProtocolTexts.ProcessLabel;

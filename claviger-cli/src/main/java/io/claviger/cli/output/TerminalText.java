@@ -1,7 +1,7 @@
 package io.claviger.cli.output;
 
 import io.claviger.cli.process.RunnerCommandEscaper;
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import java.util.ArrayList;
 import java.util.List;
 

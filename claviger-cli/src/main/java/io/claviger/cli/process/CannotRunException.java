@@ -1,6 +1,6 @@
 package io.claviger.cli.process;
 
-import io.claviger.internal.OsErrorCode;
+import io.claviger.internal.failure.OsErrorCode;
 import java.io.IOException;
 
 /**

@@ -1,6 +1,7 @@
 package io.claviger.cli.process;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -20,6 +21,14 @@ interface CommandProcess {
 
     /** Returns whether this tool got a signal that ends a process by default, or has itself been killed in part. */
     boolean wasSignalled();
+
+    /** Returns whether the caller ignores HUP, and so the command did at its start. */
+    boolean inheritsIgnoredHup();
+
+    /** Returns the ids of the processes that had outlived their parents when the command ended; empty if unknown. */
+    default Optional<List<Long>> orphans() {
+        return Optional.empty();
+    }
 
     /** See {@link LockedCommand#killAfter}. */
     default void killAfter(Supplier<Optional<Duration>> timeLeft) {}

@@ -3,7 +3,7 @@ package io.claviger.cli.process;
 /**
  * Ends the JVM of a program.
  *
- * <p>Since Java 21, {@link System#exit} opens every jar in search of a logger. That is a quarter of the time of a short
+ * <p>{@link System#exit} opens every jar in search of a logger. That is a quarter of the time of a short
  * command. So the launcher lets clients halt, which runs no shutdown hooks. Clients need their hooks only after a
  * signal.
  */

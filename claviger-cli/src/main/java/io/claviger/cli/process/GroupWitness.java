@@ -57,6 +57,11 @@ final class GroupWitness {
         }
     }
 
+    /** <b>Blocks</b> until the witness responds, for at most a second. Before that, it could miss a signal. */
+    void awaitReady() {
+        check();
+    }
+
     synchronized void stop() {
         Process stopped = shell;
         shell = null;

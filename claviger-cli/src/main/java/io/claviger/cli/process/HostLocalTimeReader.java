@@ -31,7 +31,13 @@ public final class HostLocalTimeReader {
 
     /** Returns the local time, with its offset from UTC; empty if {@code date} cannot be run. <b>Blocks</b> briefly. */
     public static Optional<ZonedDateTime> now(Map<String, String> environment) {
-        return query(List.of(), environment);
+        return query(List.of(), environment).map(HostLocalTimeReader::withFraction);
+    }
+
+    /** With whole seconds, a start would seem older than a run that has ended just before it. */
+    private static ZonedDateTime withFraction(ZonedDateTime printed) {
+        ZonedDateTime own = ZonedDateTime.now(printed.getZone());
+        return own.isBefore(printed) || own.isAfter(printed.plusSeconds(2)) ? printed : own;
     }
 
     /** Like {@link #now}, for another time. The option for that is {@code -d} in GNU and BusyBox, and {@code -r} in BSD. */

@@ -1,6 +1,6 @@
 package io.claviger.cli.process;
 
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 
 /** Prepares external text for a quotation in a message. */
 public final class OneLineEscaper {

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 /** Controls {@code lib/OutputRelay.pm}, the process that passes a command's errors on and keeps their end. */
 public final class OutputRelay {
     /** The relay keeps this many bytes. */
-    private static final int KEPT_BYTES = 16_384;
+    public static final int KEPT_BYTES = 16_384;
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
 

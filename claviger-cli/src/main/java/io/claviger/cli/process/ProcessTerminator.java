@@ -11,8 +11,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Stops processes. Sends TERM to each process, and KILL to all that still run after a grace. Gives up after a further
+ * Stops processes. Sends TERM to each process once, and KILL to all that still run after a grace. Gives up after a further
  * limit. The time runs from the first call. Not thread-safe.
+ *
+ * <p>Only the processes of that first call get TERM, because later ones may be the programs of a clean-up. Those below a
+ * nested {@code claviger run} get it from that tool alone.
  *
  * <p>A process that has got INT may be cleaning up, and a second signal would make many programs skip that. So it gets
  * its TERM only when the grace ends, and KILL at most one second later.
@@ -28,7 +31,7 @@ public final class ProcessTerminator {
     private final Duration killLimit;
     private final Consumer<String> reporter;
 
-    /** The processes that have got TERM, or the INT that stands in for it. */
+    /** The processes that have got TERM, from here or from a nested tool, or the INT that stands in for it. */
     private final Set<ProcessHandle> signalled = new HashSet<>();
 
     /** Those of {@link #signalled} that have got only INT. */
@@ -95,13 +98,16 @@ public final class ProcessTerminator {
      * @return false if the terminator gives up
      */
     public boolean step(List<ProcessHandle> running) {
+        List<ProcessHandle> dueForTerm = List.of();
         if (!started) {
             started = true;
             startNanos = System.nanoTime();
+            dueForTerm = running;
         }
         long overdueNanos = System.nanoTime() - startNanos - grace.toNanos();
         boolean lacksTerm = running.stream().anyMatch(interrupted::contains);
         if (overdueNanos >= 0 && lacksTerm && !lockLost && !atOnce) {
+            dueForTerm = running.stream().filter(interrupted::contains).toList();
             signalled.removeAll(interrupted);
             interrupted.clear();
             grace = grace.compareTo(LATE_TERM_LIMIT) < 0 ? grace : LATE_TERM_LIMIT;
@@ -113,8 +119,7 @@ public final class ProcessTerminator {
             return false;
         }
         if (overdueNanos < 0) {
-            // Each process gets TERM only once, so that its signal handler does not run repeatedly.
-            running.stream().filter(signalled::add).forEach(ProcessHandle::destroy);
+            terminate(dueForTerm, running);
             return true;
         }
         if (!killing) {
@@ -125,6 +130,15 @@ public final class ProcessTerminator {
         }
         running.forEach(ProcessHandle::destroyForcibly);
         return true;
+    }
+
+    private void terminate(List<ProcessHandle> due, List<ProcessHandle> running) {
+        Set<ProcessHandle> nested = due.isEmpty() ? Set.of() : ProcessTree.belowInnerTools(running);
+        for (ProcessHandle process : due) {
+            if (signalled.add(process) && !nested.contains(process)) {
+                process.destroy();
+            }
+        }
     }
 
     /**

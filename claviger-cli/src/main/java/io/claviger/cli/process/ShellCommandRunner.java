@@ -1,6 +1,6 @@
 package io.claviger.cli.process;
 
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -40,6 +40,8 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     private volatile @Nullable CannotRunException failure;
     private volatile boolean ended;
     private volatile boolean signalled;
+    private volatile boolean inheritsIgnoredHup;
+    private volatile Optional<List<Long>> orphans = Optional.empty();
 
     private SupervisedProcess(Supervisor supervisor, String program, String mark, IntConsumer onEnd) {
         this.supervisor = supervisor;
@@ -112,7 +114,13 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     @Override
     public void receive(List<String> message) {
         switch (message.get(0)) {
-            case "process" -> tree = new ProcessTree(ProcessHandle.of(Long.parseLong(message.get(1))), mark);
+            case "process" -> {
+                inheritsIgnoredHup = message.get(2).equals("nohup");
+                tree = new ProcessTree(ProcessHandle.of(Long.parseLong(message.get(1))), mark);
+            }
+            case "orphans" ->
+                orphans =
+                        Optional.of(message.stream().skip(1).map(Long::valueOf).toList());
             case "reached" ->
                 ProcessHandle.of(Long.parseLong(message.get(1)))
                         .ifPresent(process -> askedToStop.add(process, Signals.Kind.valueOf(message.get(2))));
@@ -142,8 +150,11 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     }
 
     private void end(int status, boolean bySignal) {
+        // Also after the command's end, because its work in the background must then stop.
+        if (bySignal) {
+            signalled = true;
+        }
         if (!ended) {
-            signalled = bySignal;
             ended = true;
             onEnd.accept(status);
         }
@@ -171,6 +182,16 @@ final class SupervisedProcess implements CommandProcess, Supervisor.MessageListe
     @Override
     public boolean wasSignalled() {
         return signalled;
+    }
+
+    @Override
+    public boolean inheritsIgnoredHup() {
+        return inheritsIgnoredHup;
+    }
+
+    @Override
+    public Optional<List<Long>> orphans() {
+        return orphans;
     }
 
     @Override

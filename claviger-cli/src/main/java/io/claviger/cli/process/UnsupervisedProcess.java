@@ -20,11 +20,12 @@ import java.util.concurrent.TimeUnit;
  */
 final class UnsupervisedProcess implements CommandProcess {
     /**
-     * Kills the command if this JVM dies: the script reads the id of the command, and then waits for the end of its input. On
-     * Linux, it finds the descendants by their mark.
+     * Kills the command if this JVM dies: the script prints a line when signals can no longer end it, reads the id of the
+     * command, and then waits for the end of its input. On Linux, it finds the descendants by their mark.
      */
     private static final String GUARD = """
             trap '' HUP INT QUIT TERM USR1 USR2 ALRM PIPE TSTP
+            echo
             PATH=/usr/bin:/bin:$PATH
             read -r command
             read -r nothing
@@ -97,10 +98,12 @@ final class UnsupervisedProcess implements CommandProcess {
             words.add(0, SETSID);
         }
         Process guard = new ProcessBuilder(words)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
+            // Until then, a Ctrl-C would end the guard, and the tool would stop a command that handles the signal.
+            guard.getInputStream().read();
+            witness.awaitReady();
             UnsupervisedProcess child = new UnsupervisedProcess(command.start(), guard, witness, mark);
             child.notifyGuard();
             return child;
@@ -197,7 +200,15 @@ final class UnsupervisedProcess implements CommandProcess {
 
     @Override
     public boolean wasSignalled() {
-        return signalled;
+        return signalled || !guard.isAlive();
+    }
+
+    @Override
+    public boolean inheritsIgnoredHup() {
+        // The JVM installs no handler for a HUP that its caller ignores.
+        return ProcFsReader.stat("self")
+                .filter(stat -> stat.ignores(Signals.Kind.HUP.number()))
+                .isPresent();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.claviger.cli.run;
 
-import io.claviger.internal.FailureReason;
+import io.claviger.internal.failure.FailureReason;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -9,9 +9,12 @@ import java.util.regex.Pattern;
  * most programs end with a summary, such as "exiting due to previous errors".
  */
 final class CauseFinder {
-    /** Frames, source lines and the traces of {@code set -x} repeat the words of errors without being one. */
-    private static final Pattern NOISE = Pattern.compile("\\s+(at \\S.*|\\.\\.\\. \\d+ .*|File \".*)|\\s{4,}.*|\\++ .*"
+    /** Frames and source lines repeat the words of errors without being one. */
+    private static final Pattern NOISE = Pattern.compile("\\s+(at \\S.*|\\.\\.\\. \\d+ .*|File \".*)|\\s{4,}.*"
             + "|Traceback .*|During handling .*|The above exception .*");
+
+    /** A line of {@code set -x} has the arguments of a command, which may be secret, and must not reach an alert. */
+    private static final Pattern TRACE = Pattern.compile("\\++ .*");
 
     /** A word of error, unless it is a part of a path. */
     private static final Pattern ERROR = Pattern.compile("(?i)(?<![\\w/.-])(?:[\\w.]*(?:error|exception)"
@@ -30,9 +33,11 @@ final class CauseFinder {
      * Returns the last line with a text of the operating system, or else the first error, followed by the last error.
      * Without any error, it returns the last lines.
      *
-     * @param lines without secrets, because a line may be cut
+     * @param all without secrets, because a line may be cut
      */
-    static String reason(List<String> lines) {
+    static String reason(List<String> all) {
+        List<String> lines =
+                all.stream().filter(line -> !TRACE.matcher(line).matches()).toList();
         List<String> errors = lines.stream()
                 .filter(line -> !NOISE.matcher(line).matches())
                 .filter(line -> ERROR.matcher(line).find() || isSystemError(line))

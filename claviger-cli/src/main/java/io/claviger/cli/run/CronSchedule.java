@@ -123,9 +123,12 @@ final class CronSchedule {
     private final BitSet months;
     private final BitSet weekdays;
     private final boolean needsBothDays;
+    private final Optional<LocalDateTime> extraTime;
 
-    private CronSchedule(String text, String[] fields, boolean stepIsStar) {
+    private CronSchedule(String text, boolean stepIsStar, Optional<LocalDateTime> extraTime) {
         this.text = text;
+        this.extraTime = extraTime;
+        String[] fields = text.split(" ", -1);
         BitSet minutes = ScheduleField.MINUTE.parse(fields[0]);
         ScheduleField.HOUR.parse(fields[1]).stream()
                 .forEach(hour -> minutes.stream().forEach(minute -> minutesOfDay.set(60 * hour + minute)));
@@ -196,15 +199,20 @@ final class CronSchedule {
             throw new IllegalArgumentException("has " + fields.length + " fields. Expected five, as in " + EXAMPLE
                     + ": minute, hour, day of the month, month and day of the week");
         }
-        CronSchedule schedule = new CronSchedule(text, fields, true);
+        CronSchedule schedule = new CronSchedule(text, /* stepIsStar= */ true, Optional.empty());
         schedule.following(LocalDate.EPOCH.atStartOfDay());
         return schedule;
     }
 
-    /** Returns this schedule as Kubernetes and croniter read it, if that differs: a day with a step is no star there. */
-    Optional<CronSchedule> otherInterpretation() {
-        return Optional.of(new CronSchedule(text, text.split(" ", -1), false))
-                .filter(other -> other.needsBothDays != needsBothDays);
+    /** Returns this schedule as Kubernetes and croniter read it: a day with a step is no star there. */
+    CronSchedule widest() {
+        CronSchedule other = new CronSchedule(text, /* stepIsStar= */ false, Optional.empty());
+        return other.needsBothDays == needsBothDays ? this : other;
+    }
+
+    /** Returns this schedule with one more time. */
+    CronSchedule plus(LocalDateTime time) {
+        return new CronSchedule(text, /* stepIsStar= */ true, Optional.of(time));
     }
 
     /** Returns the times of this schedule in a zone. */
@@ -222,6 +230,15 @@ final class CronSchedule {
     }
 
     LocalDateTime following(LocalDateTime time) {
+        LocalDateTime match = followingMatch(time);
+        return extraTime.isPresent()
+                        && extraTime.get().isAfter(time)
+                        && extraTime.get().isBefore(match)
+                ? extraTime.get()
+                : match;
+    }
+
+    private LocalDateTime followingMatch(LocalDateTime time) {
         int minute = minutesOfDay.nextSetBit(60 * time.getHour() + time.getMinute() + 1);
         for (LocalDate day = time.toLocalDate();
                 day.getYear() <= time.getYear() + SEARCHED_YEARS;

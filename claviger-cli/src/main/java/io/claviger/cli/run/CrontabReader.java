@@ -1,6 +1,6 @@
 package io.claviger.cli.run;
 
-import io.claviger.internal.CronScheduleReader;
+import io.claviger.spi.CronScheduleReader;
 import java.time.LocalDateTime;
 import java.util.function.UnaryOperator;
 

@@ -5,12 +5,13 @@ import io.claviger.LockClient;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.OutputRelay;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import io.claviger.once.Attempt;
 import io.claviger.once.FailedAttempt;
 import io.claviger.once.FailedAttemptStore;
 import io.claviger.once.FailedAttemptsRecord;
 import io.claviger.once.JobRun;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
@@ -23,33 +24,38 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Does the work of {@code --keep-output} under one grant of the job's lock (SPEC O38). It never changes the result of the
- * job: a write that fails causes only a warning. Not thread-safe.
+ * Keeps a job's failed attempts under one grant of its lock, with their text if the job has {@code --keep-output} (SPEC
+ * O38). It never changes the result of the job: a write that fails causes only a warning. Not thread-safe.
  */
 final class FailedAttemptKeeper {
     /** The longest time for which a write delays the release of the lock. */
     private static final Duration WRITE_LIMIT = Duration.ofSeconds(2);
 
     private final RunOncePlan plan;
-    private final Lease lease;
     private final FailedAttemptStore store;
     private final Consumer<String> reporter;
 
     /** The writes so far, one after the other. It never fails, but has the first failure as its result. */
     private CompletableFuture<Optional<Throwable>> writes = CompletableFuture.completedFuture(Optional.empty());
 
-    private Optional<OutputRelay.End> end = Optional.empty();
+    /** The file to which the command writes its errors directly, if its output is kept. */
+    private Optional<LogTail> errorFile = Optional.empty();
+
+    private Optional<OutputRelay.End> relayed = Optional.empty();
 
     FailedAttemptKeeper(RunOncePlan plan, LockClient client, Lease lease, Consumer<String> reporter) {
         this.plan = plan;
-        this.lease = lease;
         this.store = new FailedAttemptStore(client.keyValues().ifHolding(lease));
         this.reporter = reporter;
     }
 
     /** Call it before the command starts. An abandoned predecessor is kept at once, because this host may crash too. */
-    void begun(Attempt attempt) {
-        OutputRelay.enable();
+    void begun(Attempt attempt) throws InterruptedException {
+        if (plan.keepsOutput() && StandardErrorFile.exists()) {
+            errorFile = Optional.of(new LogTail(new StandardErrorFile()));
+        } else if (plan.keepsOutput()) {
+            OutputRelay.enable();
+        }
         FailedAttempt.abandonedBefore(attempt).ifPresent(this::add);
     }
 
@@ -61,42 +67,64 @@ final class FailedAttemptKeeper {
         }
     }
 
-    /**
-     * Fetches the end of the output. By then it is in the file of {@code --error-log}. <b>Blocks</b> for 2 s at most.
-     */
+    /** Lets the relay pass the output on. By then it is in the file of {@code --error-log}. <b>Blocks</b> for 2 s at most. */
     void commandEnded() throws InterruptedException {
-        end = OutputRelay.fetch();
+        if (plan.keepsOutput()) {
+            relayed = OutputRelay.fetch();
+        }
     }
 
-    /** Returns the lines of the output that most likely name the cause of a failure; empty if there are none. */
-    String reason() {
-        return excerpt().map(OutputExcerpt::reason).orElse("");
-    }
-
-    private Optional<OutputExcerpt> excerpt() {
-        return end.map(output -> new OutputExcerpt(output.text(), output.isCut(), lease.key()));
+    /** Returns the end of the output; empty if it is not kept, or was not captured. <b>Blocks</b> for 3 s at most. */
+    Optional<OutputExcerpt> excerpt(JobSecrets secrets) throws InterruptedException {
+        if (errorFile.isEmpty()) {
+            return relayed.map(end -> new OutputExcerpt(end.text(), end.isCut(), secrets));
+        }
+        try {
+            LogTail.Text added = errorFile.get().read(OutputRelay.KEPT_BYTES);
+            return Optional.of(new OutputExcerpt(added.text(), added.isCut(), secrets));
+        } catch (IOException unreadable) {
+            return Optional.empty();
+        }
     }
 
     /** Keeps a failed attempt. <b>Blocks</b> for 2 s at most. */
-    void failed(Attempt attempt, int status, String reason) throws InterruptedException {
-        FailedAttempt.Output output = excerpt()
-                .map(excerpt -> FailedAttempt.Output.of(excerpt.text()))
-                .orElseGet(() -> FailedAttempt.Output.missing(FailedAttempt.Gap.NOT_CAPTURED));
-        add(FailedAttempt.of(attempt, Instant.now(), status, reason, output));
+    void failed(Attempt attempt, int status, String reason, Optional<OutputExcerpt> excerpt)
+            throws InterruptedException {
+        add(FailedAttempt.of(attempt, Instant.now(), status, plan.keepsOutput() ? reason : "", output(excerpt)));
         awaitWrites();
+    }
+
+    /**
+     * Keeps a success whose work in the background was stopped. <b>Blocks</b> for 2 s at most.
+     *
+     * @return whether the check will report it
+     */
+    boolean succeededInPart(Attempt attempt, String cause, Optional<OutputExcerpt> excerpt)
+            throws InterruptedException {
+        noteSuccess(attempt);
+        add(FailedAttempt.succeededInPart(attempt, Instant.now(), cause, output(excerpt)));
+        return awaitWrites();
+    }
+
+    private FailedAttempt.Output output(Optional<OutputExcerpt> excerpt) {
+        FailedAttempt.Gap gap = plan.keepsOutput() ? FailedAttempt.Gap.NOT_CAPTURED : FailedAttempt.Gap.NOT_REQUESTED;
+        return excerpt.map(OutputExcerpt::output).orElseGet(() -> FailedAttempt.Output.missing(gap));
     }
 
     /** Notes the success of this host, and keeps it if its output was lost. <b>Blocks</b> for 2 s at most. */
     void succeeded(Attempt attempt) throws InterruptedException {
-        Optional<String> writeError = end.flatMap(OutputRelay.End::writeError);
+        noteSuccess(attempt);
+        Optional<String> writeError = relayed.flatMap(OutputRelay.End::writeError);
         if (writeError.isPresent()) {
             add(FailedAttempt.of(attempt, Instant.now(), 0, writeError.get(), FailedAttempt.Output.NONE));
             reporter.accept("WARNING: the command has succeeded, but a part of its output was lost: "
                     + TerminalText.of(writeError.get()));
-        } else {
-            enqueue(() -> store.succeeded(attempt));
         }
         awaitWrites();
+    }
+
+    private void noteSuccess(Attempt attempt) {
+        enqueue(() -> store.succeeded(attempt, plan.period().isPresent()));
     }
 
     private void add(FailedAttempt attempt) {
@@ -114,15 +142,17 @@ final class FailedAttemptKeeper {
                 .handle((written, failure) -> earlier.join().or(() -> Optional.ofNullable(failure)));
     }
 
-    private void awaitWrites() throws InterruptedException {
+    /** Returns whether all writes are confirmed. */
+    private boolean awaitWrites() throws InterruptedException {
         Optional<String> problem;
         try {
             problem = writes.get(WRITE_LIMIT.toNanos(), TimeUnit.NANOSECONDS).map(FailedAttemptKeeper::describe);
         } catch (ExecutionException | TimeoutException late) {
             problem = Optional.of("no response within " + Durations.format(WRITE_LIMIT));
         }
-        problem.ifPresent(why -> reporter.accept("WARNING: " + RunOnceOptions.KEEP_OUTPUT
-                + " could not update the job's failed attempts: " + TerminalText.of(why)));
+        problem.ifPresent(
+                why -> reporter.accept("WARNING: could not update the job's failed attempts: " + TerminalText.of(why)));
+        return problem.isEmpty();
     }
 
     private static String describe(Throwable failure) {

@@ -1,5 +1,7 @@
 package io.claviger.cli.run;
 
+import static io.claviger.internal.text.DurationMath.part;
+
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
@@ -180,11 +182,6 @@ final class LeaseDeadlineTracker {
      */
     private Duration renewAt() {
         return part(maxValidity.minus(grace), RENEW_DIVISOR);
-    }
-
-    /** Divides without {@link java.math.BigDecimal}, which Java 25 is slow to initialize. */
-    private static Duration part(Duration time, int parts) {
-        return Duration.ofNanos(TimeUnit.NANOSECONDS.convert(time) / parts);
     }
 
     private void renewEarly() {

@@ -36,9 +36,9 @@ final class LockEnvVariables {
         }
         // The command may run on behalf of others, and may print its environment.
         environment.remove("CLAVIGER_PASSWORD");
-        // A claviger run inside the command would become a run-once job or a pool itself.
+        // A claviger run inside the command would take the same kind of lock, or skip its work.
+        LockingOptions.VARIABLES.forEach(environment::remove);
         RunOnceOptions.VARIABLES.forEach(environment::remove);
-        environment.remove(PoolItemParser.VARIABLE);
     }
 
     /** Returns whether the lease has a fencing token. A DynamoDB table can be used without tokens. */

@@ -5,7 +5,7 @@ import io.claviger.LeaseLostException;
 import io.claviger.MultiLease;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -8,10 +8,21 @@ import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.OptionGroup;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** The options for taking and holding locks, in the groups of the help. {@link LockSelection} checks them. */
 final class LockingOptions {
+    /** The variables that describe one lock, rather than how long to wait for any. */
+    static final List<String> VARIABLES = List.of(
+            "CLAVIGER_SKIP",
+            "CLAVIGER_AT_LEAST",
+            "CLAVIGER_SHARED",
+            "CLAVIGER_EXCLUSIVE",
+            "CLAVIGER_CAPACITY",
+            "CLAVIGER_PERMITS",
+            PoolItemParser.VARIABLE);
+
     private static final String KIND = "Kind of lock";
 
     @OptionGroup

@@ -6,7 +6,7 @@ import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Report;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.claviger.cli.run;
 
-import io.claviger.internal.FailureReason;
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.failure.FailureReason;
+import io.claviger.once.FailedAttempt;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -28,13 +28,12 @@ final class OutputExcerpt {
     private static final String TOO_LONG = "(a line that is too long to keep)";
 
     private final List<String> lines;
+    private final boolean isCut;
 
-    /**
-     * @param isCut whether the job has printed more before this text
-     * @param lockKey the secret key of the job's lock, which the job finds in its environment
-     */
-    OutputExcerpt(String end, boolean isCut, String lockKey) {
-        String plain = ESCAPE_SEQUENCE.matcher(end).replaceAll("").replace(lockKey, SecretMasker.HIDDEN);
+    /** @param isCut whether the job has printed more before this text */
+    OutputExcerpt(String end, boolean isCut, JobSecrets secrets) {
+        this.isCut = isCut;
+        String plain = plain(end, isCut, secrets);
         String masked = FailureReason.maskedLog(plain, isCut);
         if (masked.isBlank() && !plain.isBlank()) {
             // The first word after a cut is dropped, because it may be the rest of a secret.
@@ -44,6 +43,16 @@ final class OutputExcerpt {
                     .map(OutputExcerpt::asOnTerminal)
                     .toList();
         }
+    }
+
+    /** Returns the last lines of a log as a reason, whether they name an error or not. */
+    static String lastLines(String end, boolean isCut, JobSecrets secrets) {
+        return FailureReason.ofLog(plain(end, isCut, secrets), isCut);
+    }
+
+    /** Colours go first, because they can stand within a secret. */
+    private static String plain(String end, boolean isCut, JobSecrets secrets) {
+        return secrets.hideIn(ESCAPE_SEQUENCE.matcher(end).replaceAll(""), isCut);
     }
 
     /** Replaces the first and the last binary line, and all between them. */
@@ -75,6 +84,11 @@ final class OutputExcerpt {
     /** Returns the lines that most likely name the cause of a failure, as a reason. */
     String reason() {
         return CauseFinder.reason(lines);
+    }
+
+    /** Returns the text as it is kept, with a note if its beginning is missing. */
+    FailedAttempt.Output output() {
+        return isCut ? FailedAttempt.Output.ofEnd(text()) : FailedAttempt.Output.of(text());
     }
 
     /** Returns the text. Each stack trace has only its first frames. */

@@ -2,6 +2,7 @@ package io.claviger.cli.run;
 
 import io.claviger.Pool;
 import io.claviger.cli.command.LiteralNameOption;
+import io.claviger.cli.options.ArgumentEncoding;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
 import java.util.List;
@@ -42,9 +43,7 @@ final class PoolItemParser {
                             + ". Write the items as one word: --one-of a,b,c NAME");
         }
         String shown = LockFormatter.quoted(text);
-        if (text.indexOf('\uFFFD') >= 0) {
-            throw new BadOptionException("the locale cannot represent the items " + shown + ". Set LC_ALL=C.UTF-8");
-        }
+        ArgumentEncoding.check("items", text);
         List<String> items = Stream.of(text.split(",", -1)).map(String::strip).toList();
         try {
             Pool.check(names.get(0), items);

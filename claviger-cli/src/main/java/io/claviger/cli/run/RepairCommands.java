@@ -1,8 +1,9 @@
 package io.claviger.cli.run;
 
 import io.claviger.cli.options.ConnectionUrls;
-import io.claviger.internal.SecretMasker;
-import io.claviger.internal.ShellWords;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.internal.text.SecretMasker;
+import io.claviger.internal.text.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,21 +18,35 @@ import java.util.stream.Stream;
  * @param arguments the words after {@code claviger}
  */
 record RepairCommands(RunOncePlan plan, Optional<String> url, List<String> arguments, Map<String, String> environment) {
-    private static final List<String> OPTIONS_OF_PERIOD = List.of(JobPeriodParser.NAME, RunOnceOptions.TOLERANCE);
+    private static final List<String> OPTIONS_OF_PERIOD =
+            List.of(JobPeriodParser.NAME, RunOnceOptions.TOLERANCE, RunOnceOptions.CATCH_UP);
 
-    /** Returns the command that forgets the run of this start. */
-    String forget() {
+    /** Returns the command that forgets a run of this job. */
+    String forget(String key) {
         // The query can select the layout of a table, so only a password is left out.
         String server = url.map(ConnectionUrls::withoutPassword)
                 .map(text -> " --url " + ShellWords.word(text))
                 .orElse("");
-        String separator = plan.name().startsWith("-") || plan.key().startsWith("-") ? " -- " : " ";
-        return "claviger once forget" + server + separator + ShellWords.word(plan.name()) + " "
-                + ShellWords.word(plan.key());
+        String separator = plan.name().startsWith("-") || key.startsWith("-") ? " -- " : " ";
+        return "claviger once forget" + server + separator + ShellWords.word(plan.name()) + " " + ShellWords.word(key);
+    }
+
+    /** Explains an extra run that could mean the previous period or the current one, with the command for each. */
+    String ofBothPeriods(String previousKey) {
+        List<String> words = new ArrayList<>(List.of("claviger"));
+        int separator = arguments.indexOf("--");
+        arguments.subList(0, separator).stream()
+                .filter(word -> !word.matches("--again(=.*)?"))
+                .forEach(words::add);
+        words.addAll(arguments.subList(separator, arguments.size()));
+        return "could mean two runs: " + LockFormatter.quoted(previousKey) + " has succeeded, and "
+                + LockFormatter.quoted(plan.key()) + " has no run yet. To repeat the first: " + runWithKey(previousKey)
+                + ". To make the second now, in place of the scheduler's start: "
+                + line(words).orElse("use the same command without --again");
     }
 
     /** Returns the command of this start, with a key in place of its period. */
-    String runWithKey(String key) {
+    private String runWithKey(String key) {
         List<String> words = new ArrayList<>();
         Stream.of("CLAVIGER_ONCE_PER", "CLAVIGER_TOLERANCE")
                 .filter(environment::containsKey)
@@ -47,11 +62,15 @@ record RepairCommands(RunOncePlan plan, Optional<String> url, List<String> argum
         }
         words.addAll(words.indexOf("run") + 1, List.of("--once", key));
         words.addAll(arguments.subList(separator, arguments.size()));
-        if (words.stream().anyMatch(word -> !SecretMasker.hideAll(word).equals(word))) {
-            // A pasted command would run with the mask in place of the secret.
-            return "use the same command with --once " + ShellWords.word(key)
-                    + " in place of --once-per and --tolerance";
-        }
-        return words.stream().map(ShellWords::word).collect(Collectors.joining(" "));
+        return line(words)
+                .orElse("use the same command with --once " + ShellWords.word(key)
+                        + " in place of --once-per and --tolerance");
+    }
+
+    /** Returns empty if a word has a secret, because a pasted command would run with the mask in its place. */
+    private static Optional<String> line(List<String> words) {
+        return words.stream().allMatch(word -> SecretMasker.hideAll(word).equals(word))
+                ? Optional.of(words.stream().map(ShellWords::word).collect(Collectors.joining(" ")))
+                : Optional.empty();
     }
 }

@@ -7,7 +7,7 @@ import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.LockedCommand;
-import io.claviger.internal.ClientLabel;
+import io.claviger.internal.text.ClientLabel;
 import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import io.claviger.wire.ProtocolTexts.ProcessLabel;
 import java.util.List;
@@ -48,7 +48,9 @@ final class WaitAudience {
             LockSelection selection, ConnectionSettings connection, CliContext context, @Nullable LockClient client) {
         Function<String, List<Owner>> owners = name -> client != null
                 ? client.holders(name).stream()
-                        .map(holder -> new Owner(holder.label(), holder.token().value()))
+                        .map(holder -> new Owner(
+                                holder.label(),
+                                holder.hasToken() ? holder.token().value() : 0))
                         .toList()
                 : context.clientFactory().inspectLock(connection, name).stream()
                         .flatMap(report -> report.lock().holders().stream())

@@ -1,7 +1,7 @@
 package io.claviger.cli.schema;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.mysql.MySqlSchema;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -7,7 +7,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.postgresql.PostgresSchema;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -112,8 +112,7 @@ public final class SchemaCommand extends CliCommand {
 
     private String postgresScript() {
         if (mysql.pauses) {
-            throw new BadOptionException(
-                    "--pause", "needs --mysql. For PostgreSQL, see reference/postgresql-details.md in the manual");
+            throw new BadOptionException("--pause", "needs --mysql. For PostgreSQL, see postgresql.md in the manual");
         }
         schema = StrayCharacters.remove(schema);
         StringBuilder sql = new StringBuilder();

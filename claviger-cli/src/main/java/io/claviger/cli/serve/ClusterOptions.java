@@ -7,6 +7,7 @@ import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionConverters;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ClusterConfig.NodeTls;
+import io.claviger.server.security.NodeCaValidator;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -58,6 +59,10 @@ final class ClusterOptions {
         }
         if (members.isEmpty()) {
             throw new BadOptionException("--node", "needs --cluster as well");
+        }
+        Optional<String> gap = ca.isPresent() ? Optional.empty() : NodeCaValidator.withoutCa(security.security());
+        if (gap.isPresent() && !security.insecure) {
+            throw new BadOptionException(gap.get() + ". Or allow it with --insecure");
         }
         Optional<NodeTls> tls = ca.map(file -> security.nodeTls(file));
         ClusterConfig config;

@@ -52,8 +52,7 @@ abstract class DataDirectoryCommand extends CliCommand {
         }
         Path directory = DataDirectoryResolver.of(spec, context.environment());
         if (dataDir.isEmpty() && config.file.isEmpty()) {
-            ServerFileOption.warnings(directory, context)
-                    .forEach(warning -> printError("WARNING: " + TerminalText.of(warning)));
+            ServerFileOption.checkDefault(directory, context);
         }
         return directory;
     }

@@ -4,7 +4,7 @@ import ch.qos.logback.classic.Level;
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import java.util.Locale;
 import java.util.stream.Stream;
 import picocli.CommandLine.ITypeConverter;

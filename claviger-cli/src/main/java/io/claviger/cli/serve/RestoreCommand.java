@@ -5,7 +5,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import io.claviger.server.durable.Backup;
 import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;

@@ -40,7 +40,7 @@ final class SecurityOptions {
             description = "believe the X-Forwarded-For of these IPs or networks")
     private List<String> proxies = List.of();
 
-    @Option(name = "--insecure", description = "accept other hosts without encryption or password")
+    @Option(name = "--insecure", description = "accept unprotected hosts, proxies and nodes")
     boolean insecure;
 
     /**
@@ -55,7 +55,7 @@ final class SecurityOptions {
         if (password.isPresent() && passwordFile.isPresent()) {
             throw new BadOptionException(PASSWORD, "cannot be combined with --password-file");
         }
-        Security.Builder security = Security.builder();
+        Security.Builder security = Security.builder().insecure(insecure);
         certificate.ifPresent(file -> security.tls(file, key.orElseThrow()));
         clientCa.ifPresent(security::clientCa);
         passwordFile.ifPresent(security::passwordFile);

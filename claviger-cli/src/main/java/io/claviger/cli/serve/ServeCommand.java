@@ -9,8 +9,8 @@ import io.claviger.cli.options.FileOptionResolver;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.Reasons;
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.failure.Reasons;
+import io.claviger.internal.text.SecretMasker;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
@@ -19,10 +19,12 @@ import io.claviger.server.ServerStartException;
 import io.claviger.server.SocketConfig;
 import io.claviger.server.net.ListenerProtocol;
 import io.claviger.server.security.Security;
+import io.claviger.tls.BadSecurityFileException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -99,12 +101,33 @@ public final class ServeCommand extends CliCommand {
             printError("cannot listen on " + TerminalText.of(ports.host) + ": unknown host");
             return CANNOT_START;
         }
+        if (advanced.check) {
+            return check(config);
+        }
         try {
             ServerProcess.run(config, server -> announce(server, dataDirectory()), signal -> 0);
             return 0;
         } catch (ServerStartException e) {
             printError(e.getMessage() + hint(e));
             return e.reason() == ServerStartException.Reason.BAD_FILE ? ExitCodes.USAGE : CANNOT_START;
+        }
+    }
+
+    /** Opens no port and no data, so it works beside a running server. */
+    private int check(ServerConfig config) {
+        try {
+            ServerFileCheck.readAll(config);
+            ServerFileCheck.expiringBefore(Instant.now(), config)
+                    .forEach(expired -> printError("WARNING: " + TerminalText.escapeControls(expired)));
+            Optional<Path> ofNode =
+                    certificate().filter(file -> ServerFileCheck.nodeCa(config).isPresent());
+            if (ofNode.isPresent()) {
+                ServerFileCheck.requireUnexpired(ofNode.get());
+            }
+            return 0;
+        } catch (BadSecurityFileException bad) {
+            printError(TerminalText.escapeControls(String.valueOf(bad.getMessage())));
+            return ExitCodes.USAGE;
         }
     }
 
@@ -220,10 +243,11 @@ public final class ServeCommand extends CliCommand {
             throw new BadOptionException("--listen", "needs an address");
         }
         InetAddress[] addresses = InetAddress.getAllByName(ports.host);
-        if (!settings.trustedProxies().isEmpty() && !settings.authenticates()) {
-            printError(
-                    "WARNING: with --trusted-proxy and no password, every client of the proxy may revoke any lock, and so"
-                            + " may web pages through DNS rebinding. Add --password-file or --access-file");
+        if (!settings.trustedProxies().isEmpty() && !settings.authenticates() && !security.insecure) {
+            throw new BadOptionException(
+                    "--trusted-proxy",
+                    "would let every client of the proxy read and change everything. Add --password-file or"
+                            + " --access-file. If the proxy authenticates its clients, add --insecure");
         }
         Optional<String> missing = settings.missingBeyondLoopback();
         if (missing.isEmpty() || Arrays.stream(addresses).allMatch(InetAddress::isLoopbackAddress)) {

@@ -5,7 +5,7 @@ import io.claviger.cli.options.FileOptionResolver;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionConverters;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.server.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,6 +84,9 @@ final class ServeOptions {
 
         @Option(name = "--allow-shutdown", description = "tcpnetlock's clients on this host may stop the server")
         boolean allowShutdown;
+
+        @Option(name = "--check", description = "check the options and their files, and exit")
+        boolean check;
     }
 
     @HelpHeading("Configuration")

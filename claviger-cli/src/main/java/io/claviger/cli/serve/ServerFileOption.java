@@ -10,9 +10,9 @@ import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.OptionSources.SourcedValue;
 import io.claviger.cli.options.YamlFileLocator;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.BooleanParser;
-import io.claviger.internal.FilePathParser;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.BooleanParser;
+import io.claviger.internal.text.FilePathParser;
+import io.claviger.internal.text.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The option {@code --config} of {@code backup} and {@code restore}. Without it, a server's configuration causes only a
- * warning, because the command may be meant for a second server on this host.
+ * The option {@code --config} of {@code backup} and {@code restore}. Without it, a server's configuration is not
+ * used, because the command may be meant for a second server on this host.
  */
 @CommandLineOnly
 final class ServerFileOption {
@@ -63,26 +63,29 @@ final class ServerFileOption {
         return new BadOptionException(TerminalText.of("configuration file " + value.source() + ": " + problem));
     }
 
-    /** Returns a warning for each configuration on this host that names another directory than the used one. */
-    static List<String> warnings(Path used, CliContext context) {
+    /** @throws BadOptionException if a configuration on this host names another directory than the default one */
+    static void checkDefault(Path usual, CliContext context) {
         List<String> names = new ArrayList<>();
         names.add(context.environment().getOrDefault(OptionSources.CONFIG_VARIABLE, ""));
         YamlFileLocator.existing(context.folders(), ServeCommand.FILE).forEach(found -> names.add(found.toString()));
-        return names.stream()
+        Optional<String> conflict = names.stream()
                 .filter(name -> !name.isEmpty())
-                .distinct()
-                .flatMap(name -> warning(name, used, context).stream())
-                .toList();
+                .flatMap(name -> conflict(name, usual, context).stream())
+                .findFirst();
+        if (conflict.isPresent()) {
+            throw new BadOptionException(conflict.get());
+        }
     }
 
-    private static Optional<String> warning(String name, Path used, CliContext context) {
+    private static Optional<String> conflict(String name, Path usual, CliContext context) {
         try {
             Path file = new FilePathParser(context.environment()).file(name);
             return directoryIn(file, context)
-                    .filter(configured -> !isSame(configured, used))
-                    .map(configured -> "using " + used + ", but " + file + " names the data directory " + configured
-                            + ". For that server, add --config " + ShellWords.word(file.toString())
-                            + ". For another one, add --data-dir");
+                    .filter(configured -> !isSame(configured, usual))
+                    .map(configured ->
+                            file + " names the data directory " + configured + ", but the default is " + usual
+                                    + ". For that server, add --config " + ShellWords.word(file.toString())
+                                    + ". For another one, add --data-dir " + ShellWords.word(usual.toString()));
         } catch (BadOptionException | IllegalArgumentException unusable) {
             // The command does not need this file, which may belong to another user.
             return Optional.empty();

@@ -1,7 +1,7 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.process.Signals;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;

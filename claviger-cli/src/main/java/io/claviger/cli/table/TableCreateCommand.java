@@ -30,11 +30,7 @@ import java.util.Optional;
         },
         usage = "claviger table create [options] TABLE",
         description = "The table is billed by the request. If it exists, it gets the settings that are missing.",
-        footer = {
-            "A restored table repeats fencing tokens. Before you restore one, read the",
-            "steps in reference/dynamodb-details.md in the manual.",
-            TableBaseCommand.EXIT_STATUS
-        })
+        footer = TableBaseCommand.EXIT_STATUS)
 final class TableCreateCommand extends TableBaseCommand {
     @Option(name = "--layout", label = "native", description = "or lynk, dynalock: to share it with these clients")
     private DynamoLayout layout = DynamoLayout.NATIVE;
@@ -80,9 +76,6 @@ final class TableCreateCommand extends TableBaseCommand {
                 printError(TerminalText.of(noRecovery.get().getMessage()
                         + ". The table can be used. Run the command again to switch recovery on"));
                 return noRecovery.get() instanceof RejectedException ? NOTHING : ExitCodes.NO_SERVER;
-            }
-            if (recovery) {
-                printError("point-in-time recovery is on. " + DynamoTables.AFTER_A_RESTORE);
             }
             return lacksProtection(tables, outcome) ? NOTHING : 0;
         }

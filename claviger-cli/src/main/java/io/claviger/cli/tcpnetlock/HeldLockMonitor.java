@@ -1,7 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
-import static io.claviger.internal.BoundSessionTimeouts.PROBE_INTERVAL;
-import static io.claviger.internal.BoundSessionTimeouts.SILENCE_LIMIT;
+import static io.claviger.wire.BoundSessionTimeouts.PROBE_INTERVAL;
+import static io.claviger.wire.BoundSessionTimeouts.SILENCE_LIMIT;
 
 import io.claviger.cli.process.OneLineEscaper;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.argparse.ArgParser;
+import io.claviger.cli.argparse.UsageException;
 import io.claviger.cli.process.OneLineEscaper;
 import java.util.Map;
 import java.util.Optional;
@@ -8,11 +10,10 @@ import java.util.Optional;
  * The address of the server, and the id of the client.
  *
  * @param host name or address; an empty text stands for this machine
- * @param port 0 to {@link #MAX_PORT}
+ * @param port 0 to 65535
  * @param clientId a valid client id, if one is set
  */
 record ServerEndpoint(String host, int port, Optional<String> clientId) {
-    static final int MAX_PORT = 65_535;
     static final String DEFAULT_HOST = "localhost";
     static final String DEFAULT_PORT = "7654";
 

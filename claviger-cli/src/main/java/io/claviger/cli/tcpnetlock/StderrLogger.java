@@ -1,5 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.argparse.ArgParser;
 import java.io.PrintStream;
 import java.util.function.Consumer;
 

@@ -1,5 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.argparse.ArgParser;
 import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.cli.process.Signals;
 import java.io.PrintStream;

@@ -1,5 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.argparse.ArgParser;
+import io.claviger.cli.argparse.UsageException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -1,5 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.argparse.ArgParser;
+import io.claviger.cli.argparse.UsageException;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.OneLineEscaper;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
 import io.claviger.cli.process.OneLineEscaper;
-import io.claviger.internal.OsErrorCode;
+import io.claviger.internal.failure.OsErrorCode;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;

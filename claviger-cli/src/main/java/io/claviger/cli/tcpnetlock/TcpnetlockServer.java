@@ -1,6 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
 import ch.qos.logback.classic.Level;
+import io.claviger.cli.argparse.UsageException;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.serve.ServerLogging;

@@ -1,5 +1,8 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.argparse.ArgParser;
+import io.claviger.cli.argparse.UsageException;
+
 /**
  * The command line of {@code tcpnetlock_server}. As in the original, environment variables do not set these options.
  *

@@ -1,5 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.argparse.UsageException;
 import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.Signals;
 import java.io.PrintStream;

@@ -11,7 +11,7 @@ import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.Terminal.Size;
 import io.claviger.cli.top.TopView.Line;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

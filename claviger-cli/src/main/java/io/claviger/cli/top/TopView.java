@@ -21,6 +21,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,10 @@ final class TopView {
     /** The lines that are not locks. */
     private static final int OTHER_LINES = 7;
 
-    /** The limit for the number of locks. Reading more of them each second would burden the server. */
+    /**
+     * The limit for the number of locks, and again for the later ones with waiters. Reading more of them each second would
+     * burden the server.
+     */
     private static final int MAX_NAMES = 5_000;
 
     private static final int HISTORY = 12;
@@ -93,13 +97,11 @@ final class TopView {
         }
         status = next;
         refreshedNanos = now;
-        LockPage page = admin.locks("", "", RemoteAdmin.MAX_PAGE);
-        List<Lock> found = new ArrayList<>(page.locks());
-        while (page.more() && found.size() < MAX_NAMES) {
-            page = admin.locks("", found.get(found.size() - 1).name(), RemoteAdmin.MAX_PAGE);
-            found.addAll(page.locks());
+        List<Lock> found = new ArrayList<>();
+        partial = addPages(found, after -> Optional.of(admin.locks("", after, RemoteAdmin.MAX_PAGE)));
+        if (partial && found.stream().mapToLong(Lock::waiting).sum() < next.waiters()) {
+            var unused = addPages(found, after -> admin.contendedLocks(after, RemoteAdmin.MAX_PAGE));
         }
-        partial = page.more();
         Optional<String> requestedName = explainedName;
         List<String> reasons = requestedName
                 .map(name -> admin.lock(name)
@@ -111,6 +113,18 @@ final class TopView {
             explanation = explainedName.equals(requestedName) ? reasons : explanation;
         }
         lastError = "";
+    }
+
+    /** Adds the locks that follow those in a list, up to the limit. Returns whether any are left. */
+    private static boolean addPages(List<Lock> found, Function<String, Optional<LockPage>> pageAfter) {
+        boolean more = true;
+        for (int end = found.size() + MAX_NAMES; more && found.size() < end; ) {
+            Optional<LockPage> page = pageAfter.apply(
+                    found.isEmpty() ? "" : found.get(found.size() - 1).name());
+            page.ifPresent(read -> found.addAll(read.locks()));
+            more = page.filter(LockPage::more).isPresent();
+        }
+        return more;
     }
 
     /** Handles a key, and returns the next step. */
@@ -227,10 +241,9 @@ final class TopView {
             return "filter: " + TerminalText.of(list.filter()) + "_   Enter: done   Esc: all locks";
         }
         int all = list.shown().size();
-        String names = partial
-                ? "the first " + LockFormatter.number(MAX_NAMES) + " names"
-                : LockFormatter.counted(all, "name");
-        String shown = (all == 0 ? "no lock" : (rows < all ? rows + " of " + names : names) + " by " + list.order())
+        String names = LockFormatter.counted(all, "name");
+        String shown = (partial ? "incomplete: " : "")
+                + (all == 0 ? "no lock" : (rows < all ? rows + " of " + names : names) + " by " + list.order())
                 + (list.filter().isEmpty() ? "" : " with '" + TerminalText.of(list.filter()) + "'");
         return keys ? "↑↓ Enter: why   s: sort   /: filter   q: quit   " + shown : shown;
     }

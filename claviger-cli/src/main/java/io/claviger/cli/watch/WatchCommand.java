@@ -24,8 +24,10 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.JsonPrinter;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import io.claviger.kv.RecordChange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -132,9 +134,8 @@ public final class WatchCommand extends CliCommand {
     @SuppressWarnings("try") // The warnings and the reader only need to be closed.
     private int follow(LockClient client, ConnectionSettings settings, String subject)
             throws InterruptedException, ExecutionException {
-        Optional<String> prefix = Optional.ofNullable(settings.backend().isTable() ? null : target.prefix);
         Optional<UntilFreeCondition> until =
-                Optional.ofNullable(target.until).map(free -> new UntilFreeCondition(client, prefix));
+                Optional.ofNullable(target.until).map(free -> new UntilFreeCondition(subject));
         try (WatchLogHandler warnings = WatchLogHandler.to(line -> printError(TerminalText.of(line)));
                 Watch watch =
                         target.records ? watchRecords(client, settings, subject) : watchLocks(client, subject, until)) {
@@ -180,7 +181,7 @@ public final class WatchCommand extends CliCommand {
                     subject,
                     change instanceof LockChange.Snapshot all && all.holders().isEmpty());
             // A refusal must come before the line that reports "free".
-            until.ifPresent(free -> free.checkRoles(change, started.join()));
+            until.ifPresent(free -> free.checkRoles(started.join()));
             print(json ? List.of(JsonPrinter.text(WatchJsonFormatter.of(change))) : lines.of(change));
             if (until.isPresent() && until.get().isReachedBy(change, started.join())) {
                 status.complete(0);
@@ -232,11 +233,16 @@ public final class WatchCommand extends CliCommand {
         if (isPartial && !wasPartial) {
             printError("the roles of this identity cover only a part of the prefix. Other names are not shown");
         }
-        lines.forEach(out()::println);
-        hasBegun = true;
-        if (out().checkError()) {
+        try {
+            // Not through out(): a full pipe would block its flush at the end, and so a signal could not end the
+            // command.
+            for (String line : lines) {
+                context.out().write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            }
+        } catch (IOException closed) {
             outputEnded();
         }
+        hasBegun = true;
     }
 
     private void outputEnded() {

@@ -66,7 +66,8 @@ final class WatchJsonFormatter {
 
     private static JsonObject addHolder(JsonObject json, String name, Holder holder) {
         json.addProperty("name", name);
-        json.addProperty("token", holder.token().value());
+        json.addProperty(
+                "token", holder.hasToken() ? Long.valueOf(holder.token().value()) : null);
         json.addProperty("permits", holder.permits());
         json.addProperty("label", holder.label());
         json.addProperty("actor", holder.actor().orElse(null));

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,7 +41,7 @@ record WatchTextFormatter(String subject) {
         List<String> lines = new ArrayList<>();
         lines.add(line("snapshot", subject, count == 0 ? "free" : LockFormatter.counted(count, "holder")));
         locks.forEach((name, holders) -> holders.forEach(holder -> lines.add(holder("held", name, holder))));
-        return lines;
+        return Collections.unmodifiableList(lines);
     }
 
     List<String> of(RecordChange change) {
@@ -68,7 +69,11 @@ record WatchTextFormatter(String subject) {
     }
 
     private static String holder(String event, String name, Holder holder) {
-        return line(event, name, who(holder), "token " + holder.token().value());
+        return line(
+                event,
+                name,
+                who(holder),
+                holder.hasToken() ? "token " + holder.token().value() : "no token");
     }
 
     private static String who(Holder holder) {

@@ -1,11 +1,13 @@
 package io.claviger.cli.lynk;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.lynk.LynkArgumentParser.HelpText;
+import io.claviger.cli.argparse.UsageException;
 import io.claviger.cli.lynk.LynkArgumentParser.Invocation;
 import io.claviger.cli.lynk.LynkArgumentParser.Subcommand;
-import io.claviger.cli.lynk.LynkArgumentParser.UsageError;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,8 +16,22 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LynkArgumentParserTest {
     private static final String USAGE = "usage: lynk [-h] {create-table,delete-table,list-tables} ...\n";
 
-    private static LynkArgumentParser.ParsedCommandLine parse(String line) {
-        return LynkArgumentParser.parse(line.isEmpty() ? new String[0] : line.split(" ", -1));
+    /** A text on standard output, with the status 0. */
+    private record HelpText(String text) {}
+
+    /** A text on standard error, with the status 2. */
+    private record UsageError(String text) {}
+
+    private static Object parse(String line) {
+        try {
+            return LynkArgumentParser.parse(line.isEmpty() ? new String[0] : line.split(" ", -1));
+        } catch (UsageException usage) {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            ByteArrayOutputStream err = new ByteArrayOutputStream();
+            int status = usage.report(new PrintStream(out, false, UTF_8), new PrintStream(err, false, UTF_8));
+            assertThat(status).isIn(0, 2);
+            return status == 0 ? new HelpText(out.toString(UTF_8)) : new UsageError(err.toString(UTF_8));
+        }
     }
 
     @Test

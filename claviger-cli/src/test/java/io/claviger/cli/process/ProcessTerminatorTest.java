@@ -108,4 +108,16 @@ class ProcessTerminatorTest {
                 .isEqualTo(BY_KILL);
         assertThat(reported).singleElement().asString().contains("still running now, sending KILL");
     }
+
+    @Test
+    void aProcessThatStartsAfterTheTermGetsOnlyKill() throws Exception {
+        ProcessTerminator terminator = new ProcessTerminator(LONG, LONG, reported::add);
+        Process first = start("cat");
+        terminator.step(List.of(first.toHandle()));
+        assertThat(first.waitFor()).isEqualTo(BY_TERM);
+        Process cleanUp = start("cat");
+        terminator.step(List.of(cleanUp.toHandle()));
+        terminator.killNow();
+        assertThat(statusAfterAllSteps(terminator, cleanUp)).isEqualTo(BY_KILL);
+    }
 }

@@ -2,14 +2,16 @@ package io.claviger.cli.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests what is kept of a job's output, and which of its lines become the reason. */
 class OutputExcerptTest {
     private static final String LOCK_KEY = "0123-secret-key";
+    private static final JobSecrets SECRETS = new JobSecrets(Map.of("CLAVIGER_KEY", LOCK_KEY));
 
     private static OutputExcerpt of(String output) {
-        return new OutputExcerpt(output, false, LOCK_KEY);
+        return new OutputExcerpt(output, false, SECRETS);
     }
 
     @Test
@@ -84,10 +86,9 @@ class OutputExcerptTest {
 
     @Test
     void O38_outputThatMayBeThePartOfASecretIsNotDroppedInSilence() {
-        assertThat(new OutputExcerpt("QUJD".repeat(4_096) + "\n", true, LOCK_KEY).text())
+        assertThat(new OutputExcerpt("QUJD".repeat(4_096) + "\n", true, SECRETS).text())
                 .isEqualTo("(a line that is too long to keep)");
-        assertThat(new OutputExcerpt("\0".repeat(16_384), true, LOCK_KEY).text())
-                .isEqualTo("(binary output)");
+        assertThat(new OutputExcerpt("\0".repeat(16_384), true, SECRETS).text()).isEqualTo("(binary output)");
     }
 
     @Test
@@ -96,10 +97,29 @@ class OutputExcerptTest {
                 "hunter2@db/x\nerror: db://app:hunter2@db https://x/?token=hunter2 " + LOCK_KEY
                         + "\n-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----\n",
                 true,
-                LOCK_KEY);
+                SECRETS);
         assertThat(excerpt.text()).isEqualTo("error: db://app:***@db https://x/?token=*** ***\n***");
         assertThat(excerpt.reason()).isEqualTo("error: db://app:***@db https://x/?token=*** ***");
-        assertThat(new OutputExcerpt("AAAA\nhunter2\n-----END PRIVATE KEY-----\nfailed", true, LOCK_KEY).text())
+        assertThat(new OutputExcerpt("AAAA\nhunter2\n-----END PRIVATE KEY-----\nfailed", true, SECRETS).text())
                 .isEqualTo("***\nfailed");
+    }
+
+    @Test
+    void O38_aTraceOfTheShellIsNoReason() {
+        assertThat(of("starting\n+ mysql -phunter2\n+ false\n").reason()).isEqualTo("starting");
+    }
+
+    @Test
+    void O38_aColourWithinASecretDoesNotRevealIt() {
+        assertThat(of(LOCK_KEY.replace("secret", "\u001b[31msecret\u001b[0m")).text())
+                .isEqualTo("***");
+    }
+
+    @Test
+    void O38_outputThatWasCutSaysSo() {
+        assertThat(of("whole\n").output().text()).isEqualTo("whole");
+        assertThat(new OutputExcerpt("rt\nend\n", true, SECRETS).output().text())
+                .isEqualTo("(earlier output was cut)\nend");
+        assertThat(of("line\n".repeat(2_000)).output().text()).startsWith("(earlier output was cut)\nline\n");
     }
 }

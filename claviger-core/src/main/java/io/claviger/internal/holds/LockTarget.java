@@ -4,7 +4,7 @@ import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.LockOptions;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.LimitShares;
+import io.claviger.engine.LimitShares;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -1,6 +1,7 @@
 package io.claviger.internal.holds;
 
 import io.claviger.Lease;
+import io.claviger.backend.LeaseLossCheck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,7 @@ public class ThreadHold {
 
     /** Adds this entry to the table of its thread. */
     public final void add() {
+        AcquiredLeases.forget(lease);
         synchronized (table) {
             table.computeIfAbsent(name(), first -> new ArrayList<>()).add(this);
         }
@@ -76,6 +78,13 @@ public class ThreadHold {
     /** Returns whether the lease is one of the thread's {@code CurrentLeases}. */
     public boolean isCurrent() {
         return !hasExpired();
+    }
+
+    /** Throws a {@link io.claviger.LeaseLostException} if the thread must not commit a transaction. It may block. */
+    public void beforeCommit(boolean isReadOnly) {
+        if (isCurrent()) {
+            LeaseLossCheck.throwIfLost(lease);
+        }
     }
 
     /** Runs before a nested call takes a share. It may block. */

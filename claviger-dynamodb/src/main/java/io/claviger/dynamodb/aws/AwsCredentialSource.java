@@ -201,13 +201,17 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
     }
 
     /**
-     * Warns if boto3 prefers another of the configured sources.
+     * Finds out whether boto3 prefers another of the configured sources.
      *
+     * @param otherSource receives the problem if it does
      * @param otherAccount receives the problem if boto3 uses a source that Claviger lacks, so that the role of the host
      *     would be used instead
      */
     void compareWithBoto3(
-            AwsEnvironment environment, AwsProfile profile, Consumer<String> warnings, Consumer<String> otherAccount) {
+            AwsEnvironment environment,
+            AwsProfile profile,
+            Consumer<String> otherSource,
+            Consumer<String> otherAccount) {
         if (setting.name().startsWith("-D")) {
             // A system property is meant for this JVM alone.
             return;
@@ -223,7 +227,7 @@ record AwsCredentialSource(CredentialKind kind, AwsSetting setting) {
                             + ", perhaps in another account. Remove that setting, or move the credentials to a profile of their own");
             return;
         }
-        warnings.accept(boto3 + ", but Claviger with " + setting.name()
+        otherSource.accept(boto3 + ", but Claviger with " + setting.name()
                 + ". They may use tables of different accounts. Remove one of the two settings");
     }
 

@@ -7,7 +7,7 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.sdk.AwsCredentialsException;
 import io.claviger.dynamodb.sdk.CredentialsErrorFormatter;
 import io.claviger.dynamodb.sdk.NetworkErrorFormatter;
-import io.claviger.internal.RequiredModule;
+import io.claviger.internal.failure.RequiredModule;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

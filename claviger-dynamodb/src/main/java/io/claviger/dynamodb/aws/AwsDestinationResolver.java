@@ -24,7 +24,7 @@ public final class AwsDestinationResolver {
     private final AwsCredentialSource credentialSource;
 
     /**
-     * Reads the settings, and warns about those that boto3 reads in another order.
+     * Reads the settings, and compares them with what boto3 would choose.
      *
      * @throws RejectedException if settings contradict each other, or if one cannot be used
      */
@@ -37,13 +37,20 @@ public final class AwsDestinationResolver {
         checkDefaultProfile();
         checkProfileExists();
         credentialSource.compareWithBoto3(
-                environment, profile, options.warnings(), problem -> refuseUnless(isTableAnArn(), problem));
+                environment, profile, this::differsFromBoto3, problem -> refuseUnless(isTableAnArn(), problem));
         compareRegionWithBoto3();
     }
 
     /** An ARN has the account and the region of its table, so other credentials reach the same table or none. */
     private boolean isTableAnArn() {
         return options.table().flatMap(AwsDestinationResolver::regionOfArn).isPresent();
+    }
+
+    /** That matters only for locks that are shared with lynk's clients. A command for tables does not know their users. */
+    void differsFromBoto3(String problem) {
+        if (options.sharedWithBoto3() && !isTableAnArn()) {
+            refuseUnless(options.table().isEmpty(), problem);
+        }
     }
 
     private void refuseUnless(boolean sameTable, String problem) {
@@ -118,10 +125,9 @@ public final class AwsDestinationResolver {
                 .or(() -> options.sharedWithBoto3() ? environment.boto3Profile().get("region") : Optional.empty())
                 .filter(theirs -> !theirs.value().equals(ours.get().value()))
                 .ifPresent(
-                        theirs -> options.warnings()
-                                .accept(
-                                        "boto3 takes the region from " + theirs + ", but Claviger from " + ours.get()
-                                                + ". They use different tables. Set AWS_REGION and AWS_DEFAULT_REGION to the same region"));
+                        theirs -> differsFromBoto3(
+                                "boto3 takes the region from " + theirs + ", but Claviger from " + ours.get()
+                                        + ". They use different tables. Set AWS_REGION and AWS_DEFAULT_REGION to the same region"));
     }
 
     /** Returns the configured region, which may be invalid; empty = that of the machine, or else of the table's ARN. */

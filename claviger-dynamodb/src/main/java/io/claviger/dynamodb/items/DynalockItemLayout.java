@@ -11,7 +11,7 @@ import static io.claviger.dynamodb.items.DynalockRecord.WRITTEN_PATH;
 
 import io.claviger.Capability;
 import io.claviger.LockOptions;
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import io.claviger.spi.TimeSource;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public final class DynalockItemLayout implements LockItemLayout {
     private static final int TOKEN_OFFSET_RANGE = 10_000;
 
     /** The prefix of a version in a {@link LockItemView} if dynalock wrote the record last. The version number follows. */
-    private static final String NUMERIC_VERSION_PREFIX = "#";
+    static final String NUMERIC_VERSION_PREFIX = "#";
 
     private static final AttributePath WRITE_PATH = AttributePath.of(WRITE);
     private static final AttributePath KEY_PATH = AttributePath.of(NativeItemLayout.KEY);
@@ -299,15 +299,15 @@ public final class DynalockItemLayout implements LockItemLayout {
 
     /** The condition protects an item that is not a token counter. */
     @Override
-    public ConditionalItemWrite allocateToken(String counterKey, String grant, long leaseNanos) {
+    public ConditionalItemWrite allocateToken(String counterKey, DynamoLockClaim grant, long seen) {
+        NextToken next = NextToken.after(seen, grant.clockMillis(time.wallMillis()) + offset(counterKey));
         return ConditionalItemWrite.update(
                 counterKey,
                 List.of(
-                        new AttributeChange.Increment(
-                                AttributePath.of(NativeItemLayout.TOKEN), time.wallMillis() + offset(counterKey)),
-                        set(NativeItemLayout.KEY, grant),
-                        set(EXPIRES, NativeItemLayout.expiryAfterLease(time, leaseNanos))),
-                WriteCondition.any(NO_ITEM, NativeItemLayout.canAllocate(grant)));
+                        next.change(),
+                        set(NativeItemLayout.KEY, grant.version()),
+                        set(EXPIRES, NativeItemLayout.expiryAfterLease(time, grant.leaseNanos()))),
+                WriteCondition.any(NO_ITEM, NativeItemLayout.canAllocate(grant.version(), next)));
     }
 
     @Override

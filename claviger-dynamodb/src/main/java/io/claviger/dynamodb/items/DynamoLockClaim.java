@@ -2,6 +2,7 @@ package io.claviger.dynamodb.items;
 
 import io.claviger.LockOptions;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A grant as the next write will store it in its item.
@@ -31,6 +32,8 @@ public record DynamoLockClaim(
     /** The shortest lease in a table: 200 ms. */
     public static final Duration MIN_LEASE = Duration.ofMillis(200);
 
+    private static final long CLOCK_ERROR_MILLIS = 2_000;
+
     /**
      * Checks the length of a lease.
      *
@@ -42,6 +45,15 @@ public record DynamoLockClaim(
                     + SecondsConverter.format(MIN_LEASE) + " to " + SecondsConverter.format(LockOptions.MAX_LEASE)
                     + ", but this is " + SecondsConverter.format(length));
         }
+    }
+
+    /**
+     * Returns the time in milliseconds, which tokens follow. It is the client's own, unless that is not DynamoDB's, which
+     * is known only to a second or two.
+     */
+    public long clockMillis(long ownMillis) {
+        long latest = leaseEndsMillis - TimeUnit.NANOSECONDS.toMillis(leaseNanos);
+        return leaseEndsMillis == 0 ? ownMillis : Math.max(latest - CLOCK_ERROR_MILLIS, Math.min(latest, ownMillis));
     }
 
     boolean matches(StoredGrant grant) {

@@ -7,7 +7,7 @@ import com.google.gson.stream.JsonWriter;
 import com.google.gson.stream.MalformedJsonException;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.EngineLimits;
-import io.claviger.internal.JsonErrorPosition;
+import io.claviger.internal.text.JsonErrorPosition;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;

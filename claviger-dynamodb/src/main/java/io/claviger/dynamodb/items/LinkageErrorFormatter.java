@@ -22,9 +22,7 @@ public final class LinkageErrorFormatter {
         return Optional.empty();
     }
 
-    /** In Java 17, the message for a missing field names no class. */
     private static boolean concernsSdk(LinkageError error) {
-        return error instanceof NoSuchFieldError
-                || String.valueOf(error.getMessage()).replace('/', '.').contains(SDK);
+        return String.valueOf(error.getMessage()).replace('/', '.').contains(SDK);
     }
 }

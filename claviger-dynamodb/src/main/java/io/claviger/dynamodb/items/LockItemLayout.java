@@ -34,12 +34,13 @@ public interface LockItemLayout {
     Optional<String> counterKey(String name);
 
     /**
-     * Allocates a token: increments a token counter.
+     * Allocates a token from a token counter, as {@link NextToken} describes.
      *
-     * @param grant the first version of the grant that gets the token. The counter records it
-     * @param leaseNanos the lease of that grant. The counter is kept for {@link #TOKEN_RETENTION} beyond it
+     * @param grant the grant that gets the token, under its first version, which the counter records. The counter is
+     *     kept for {@link #TOKEN_RETENTION} beyond its lease
+     * @param seen the last value of the counter that this client knows; 0 = none
      */
-    ConditionalItemWrite allocateToken(String counterKey, String grant, long leaseNanos);
+    ConditionalItemWrite allocateToken(String counterKey, DynamoLockClaim grant, long seen);
 
     /** Postpones the expiry of a token counter, if this grant has allocated last. Otherwise like {@link #allocateToken}. */
     ConditionalItemWrite refreshCounter(String counterKey, String grant, long leaseNanos);

@@ -88,7 +88,7 @@ public final class LynkHandOffCodec {
         Optional<Duration> lease = Optional.ofNullable(extra.number("lease"))
                 .map(seconds -> Duration.ofNanos(SecondsConverter.toNanos(seconds)));
         lease.ifPresent(DynamoLockClaim::checkLease);
-        return new LockOptions(lease, Renewal.MANUAL, Optional.empty(), Optional.empty());
+        return new LockOptions(lease, Renewal.MANUAL, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     private static boolean isVersion(String version) {

@@ -221,14 +221,15 @@ public final class LynkItemLayout implements LockItemLayout {
 
     /** The condition protects an item that is not a token counter. */
     @Override
-    public ConditionalItemWrite allocateToken(String counterKey, String grant, long leaseNanos) {
+    public ConditionalItemWrite allocateToken(String counterKey, DynamoLockClaim grant, long seen) {
+        NextToken next = NextToken.after(seen, grant.clockMillis(time.wallMillis()));
         return ConditionalItemWrite.update(
                 counterKey,
                 List.of(
-                        new AttributeChange.Increment(AttributePath.of(NativeItemLayout.TOKEN), time.wallMillis()),
-                        set(NativeItemLayout.KEY, grant),
-                        set(NativeItemLayout.EXPIRES, NativeItemLayout.expiryAfterLease(time, leaseNanos))),
-                WriteCondition.any(NO_ITEM, NativeItemLayout.canAllocate(grant)));
+                        next.change(),
+                        set(NativeItemLayout.KEY, grant.version()),
+                        set(NativeItemLayout.EXPIRES, NativeItemLayout.expiryAfterLease(time, grant.leaseNanos()))),
+                WriteCondition.any(NO_ITEM, NativeItemLayout.canAllocate(grant.version(), next)));
     }
 
     @Override

@@ -111,7 +111,7 @@ public final class MultiPermitItemLayout {
     ConditionalItemWrite acquire(
             DynamoLockClaim claim, @Nullable LockItemView lastView, List<GrantReference> replaced) {
         LockItemView item = lastView == null ? LockItemView.ABSENT : lastView;
-        long token = 1 + (item.kind() == LockItemView.ItemKind.ABSENT ? time.wallMillis() : item.token());
+        long token = nextToken(item, claim);
         List<AttributeChange> changes = new ArrayList<>(List.of(
                 set(NativeItemLayout.VERSION, claim.version()),
                 set(NativeItemLayout.KEY, claim.version()),
@@ -133,6 +133,11 @@ public final class MultiPermitItemLayout {
                             changes.add(new AttributeChange.Remove(AttributePath.of(GRANTS, removed.slot()))));
         }
         return ConditionalItemWrite.update(claim.name(), changes, unchanged(item, replaced));
+    }
+
+    /** Follows the clock like {@link NextToken}. The version in the write's condition shows that the counter is unchanged. */
+    private long nextToken(LockItemView item, DynamoLockClaim claim) {
+        return 1 + Math.max(item.token(), claim.clockMillis(time.wallMillis()));
     }
 
     private static DynamoItem grant(DynamoLockClaim claim, long token) {
@@ -232,7 +237,7 @@ public final class MultiPermitItemLayout {
 
     ConditionalItemWrite adopt(DynamoLockClaim claim, GrantReference parked, @Nullable LockItemView lastView) {
         LockItemView item = Objects.requireNonNull(lastView);
-        long token = item.token() + 1;
+        long token = nextToken(item, claim);
         return ConditionalItemWrite.update(
                 claim.name(),
                 List.of(

@@ -52,6 +52,15 @@ public record StoredGrant(
         return version.startsWith(REVOKED);
     }
 
+    /** Returns whether a client of lynk or dynalock has written this grant. Those store no times and allocate no token. */
+    public boolean isOfOriginalClient() {
+        boolean isHandedOff = label.isEmpty() && !version.startsWith(DynalockItemLayout.NUMERIC_VERSION_PREFIX);
+        return leaseEndsMillis == 0
+                && takenUntilMillis == 0
+                && !isHandedOff
+                && !GrantVersionCodec.hasAllocationMark(version);
+    }
+
     /** Returns a reference to this version of the grant. */
     public GrantReference reference() {
         return new GrantReference(slot, List.of(version));

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.items;
 
-import io.claviger.internal.ShellWords;
+import io.claviger.internal.text.ShellWords;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

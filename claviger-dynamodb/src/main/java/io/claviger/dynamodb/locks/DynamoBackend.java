@@ -423,14 +423,6 @@ public final class DynamoBackend implements LockBackend {
         return recordsRequested || !(layout instanceof NativeItemLayout);
     }
 
-    /**
-     * Whether lists of holders leave out expired grants. Jobs and pools need that in the layout native, where the time to
-     * live never deletes the grant of a crashed holder. A program that only locks sees the grants as they are stored.
-     */
-    boolean hidesExpiredGrants() {
-        return recordsRequested && layout instanceof NativeItemLayout;
-    }
-
     /** Whether this client has got a grant, and has neither released it nor handed it off. */
     public boolean hasGrant(String name, long token) {
         return grantsOf(name).stream().anyMatch(grant -> grant.token() == token);

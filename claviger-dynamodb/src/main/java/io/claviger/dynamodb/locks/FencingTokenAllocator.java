@@ -5,6 +5,7 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.items.ConditionalItemWrite;
 import io.claviger.dynamodb.items.DynamoItem;
+import io.claviger.dynamodb.items.DynamoLockClaim;
 import io.claviger.dynamodb.items.DynamoOutcome;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import java.util.Optional;
@@ -18,9 +19,11 @@ import java.util.function.Consumer;
 final class FencingTokenAllocator {
     private final DynamoBackend backend;
     private final DynamoGrant lease;
+    private final DynamoLockClaim claim;
     private final String counterKey;
     private final Consumer<Optional<ClavigerException>> then;
     private final long beganNanos;
+    private long seen;
     private int failures;
     private String failureReason = "it took too long";
 
@@ -28,13 +31,21 @@ final class FencingTokenAllocator {
      * Creates the allocator; {@link #begin} starts it.
      *
      * @param counterKey the key of the token counter
+     * @param seen the last value of the counter that this client knows; 0 = none
      * @param then receives the reason why there is no token; empty = the lease has its token
      */
     FencingTokenAllocator(
-            DynamoBackend backend, DynamoGrant lease, String counterKey, Consumer<Optional<ClavigerException>> then) {
+            DynamoBackend backend,
+            DynamoGrant lease,
+            DynamoLockClaim claim,
+            String counterKey,
+            long seen,
+            Consumer<Optional<ClavigerException>> then) {
         this.backend = backend;
         this.lease = lease;
+        this.claim = claim;
         this.counterKey = counterKey;
+        this.seen = seen;
         this.then = then;
         this.beganNanos = backend.time().nanoTime();
     }
@@ -45,7 +56,7 @@ final class FencingTokenAllocator {
                     "no token for '" + lease.name() + "', so its lock is released: " + failureReason)));
             return;
         }
-        ConditionalItemWrite write = backend.layout().allocateToken(counterKey, lease.key(), lease.leaseNanos());
+        ConditionalItemWrite write = backend.layout().allocateToken(counterKey, claim, seen);
         lease.scope().write(write, backend.callNanos(lease.leaseNanos()), this::onResponse);
     }
 
@@ -62,6 +73,10 @@ final class FencingTokenAllocator {
         if (counter.isPresent() && lease.leftNanos() > 0) {
             lease.setToken(counter.get().longValue(NativeItemLayout.TOKEN, 0));
             then.accept(Optional.empty());
+        } else if (counter.isEmpty() && refusedValue(outcome) > seen) {
+            // The counter is ahead of the clock.
+            seen = refusedValue(outcome);
+            begin();
         } else if (outcome instanceof DynamoOutcome.ConditionFailed && counter.isEmpty()) {
             then.accept(Optional.of(new RejectedException(
                     "the item '" + counterKey + "' is not one of tokens, so it is left alone. Lock another name")));
@@ -74,6 +89,12 @@ final class FencingTokenAllocator {
             }
             lease.scope().onLoopAfter(this::begin, PollRateLimiter.backoffNanos(++failures, backend.random()));
         }
+    }
+
+    private static long refusedValue(DynamoOutcome outcome) {
+        return outcome instanceof DynamoOutcome.ConditionFailed refused
+                ? refused.item().orElse(DynamoItem.EMPTY).longValue(NativeItemLayout.TOKEN, 0)
+                : 0;
     }
 
     /** Returns the token counter if this write or an earlier copy of it has allocated the newest token. */

@@ -52,7 +52,7 @@ final class HandOffAdopter {
 
     /**
      * Starts the adoption. The first write assumes that the grant is the whole item. If the grant is one of several in
-     * the item, the refusal returns the item, and the next write uses the right slot.
+     * the item, or if its token is ahead of this clock, the refusal returns the item, and the next write follows that.
      */
     void begin() {
         queue.adoptionBegins();
@@ -99,7 +99,7 @@ final class HandOffAdopter {
             return;
         }
         Optional<StoredGrant> parked = view.grants().stream()
-                .filter(grant -> !grant.slot().isEmpty() && versions.contains(grant.version()))
+                .filter(grant -> versions.contains(grant.version()))
                 .findFirst();
         boolean hasChanged = before == null || !view.version().equals(before.version());
         if (parked.isPresent() && hasChanged && backend.time().nanoTime() - deadlineNanos < 0) {
@@ -128,7 +128,9 @@ final class HandOffAdopter {
         }
         Optional<String> counterKey = backend.layout().counterKey(handOff.name());
         if (counterKey.isPresent()) {
-            new FencingTokenAllocator(backend, lease, counterKey.get(), why -> onTokenAllocated(lease, why)).begin();
+            new FencingTokenAllocator(
+                            backend, lease, claim, counterKey.get(), /* seen= */ 0, why -> onTokenAllocated(lease, why))
+                    .begin();
         } else {
             deliver(lease);
         }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the holders of a name from the table. Runs on the client's {@link BackendEventLoop}.
@@ -45,14 +46,16 @@ final class HoldersQuery {
     private void begin() {
         backend.layout()
                 .counterKey(name)
-                .ifPresentOrElse(this::readWithCounter, () -> readLock(view -> result.complete(holders(view, 1))));
+                .ifPresentOrElse(
+                        this::readWithCounter,
+                        () -> readLock(view -> result.complete(holders(view, TokenCounterState.NONE))));
     }
 
     /**
      * Returns the holders in a state that is known already, or queries the table if their token is in a separate item.
      */
     CompletableFuture<List<Holder>> from(LockItemView view) {
-        List<Holder> holders = holders(view, 1);
+        List<Holder> holders = holders(view, TokenCounterState.NONE);
         return holders.isEmpty() || backend.layout().counterKey(name).isEmpty()
                 ? CompletableFuture.completedFuture(holders)
                 : query();
@@ -70,15 +73,14 @@ final class HoldersQuery {
         readCounter(
                 key,
                 counter -> readLock(view -> {
-                    List<Holder> holders = holders(view, counter.token());
+                    List<Holder> holders = holders(view, counter);
                     if (holders.isEmpty()) {
                         result.complete(holders);
                     } else if (GrantVersionCodec.hasAllocationMark(view.version())) {
                         result.complete(counter.grant().equals(view.version()) ? holders : List.of());
                     } else {
-                        // This holder has renewed or parked its grant, or never allocates. It may have allocated since
-                        // the
-                        // first read.
+                        // This holder has renewed or parked its grant, or never allocates. It may have allocated
+                        // since the first read.
                         readCounter(key, reread -> result.complete(reread.equals(counter) ? holders : List.of()));
                     }
                 }));
@@ -88,15 +90,29 @@ final class HoldersQuery {
         read(name, found -> then.accept(backend.layout().view(found)));
     }
 
-    /** The newest token of the name, and the first version of the grant that allocated it. */
-    private record TokenCounterState(long token, String grant) {}
+    /**
+     * The newest token of the name or 0, and the first version of the grant that allocated it.
+     *
+     * @param holder the label of that grant, which only the first format of the items stores; else empty
+     */
+    private record TokenCounterState(long token, String grant, String holder) {
+        static final TokenCounterState NONE = new TokenCounterState(0, "", "");
+
+        /** In the first format, only the label tells a grant of Claviger from one of lynk or dynalock. */
+        long tokenOf(StoredGrant stored) {
+            boolean namesHolder = !holder.isEmpty() && holder.equals(stored.label());
+            return namesHolder || !stored.isOfOriginalClient() ? token : 0;
+        }
+    }
 
     private void readCounter(String key, Consumer<TokenCounterState> then) {
         read(key, found -> {
             DynamoItem item = found.orElse(DynamoItem.EMPTY);
             long token = item.longValue(NativeItemLayout.TOKEN, 0);
             then.accept(new TokenCounterState(
-                    NativeItemLayout.isToken(token) ? token : 1, item.text(NativeItemLayout.KEY, "")));
+                    NativeItemLayout.isToken(token) ? token : 0,
+                    item.text(NativeItemLayout.KEY, ""),
+                    item.text(NativeItemLayout.HOST, "")));
         });
     }
 
@@ -110,21 +126,26 @@ final class HoldersQuery {
         });
     }
 
-    private List<Holder> holders(LockItemView view, long newestToken) {
+    private List<Holder> holders(LockItemView view, TokenCounterState counter) {
         return view.grants().stream()
                 .filter(grant -> isLeased(grant)
                         || grant.takenUntilMillis() > backend.time().wallMillis())
                 .sorted(Comparator.comparingLong(StoredGrant::token))
                 .limit(EngineLimits.MAX_HOLDERS_REPORTED)
                 .map(grant -> new Holder(
-                        new FencingToken(grant.token() == 0 ? newestToken : grant.token()),
+                        token(grant, counter),
                         grant.permits(),
                         Optional.of(grant.actor()).filter(actor -> !actor.isEmpty()),
                         grant.label()))
                 .toList();
     }
 
+    private static @Nullable FencingToken token(StoredGrant grant, TokenCounterState counter) {
+        long token = grant.token() != 0 ? grant.token() : counter.tokenOf(grant);
+        return token == 0 ? null : new FencingToken(token);
+    }
+
     private boolean isLeased(StoredGrant grant) {
-        return (backend.hidesExpiredGrants() ? backend.serviceClock().leftNanos(grant) : grant.leaseNanos()) > 0;
+        return backend.serviceClock().leftNanos(grant) > 0;
     }
 }

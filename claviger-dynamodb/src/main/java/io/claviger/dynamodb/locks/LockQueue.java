@@ -15,7 +15,7 @@ import io.claviger.dynamodb.locks.PendingReleaseTracker.RemovalCause;
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
-import io.claviger.internal.Durations;
+import io.claviger.internal.text.Durations;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
@@ -63,6 +63,9 @@ final class LockQueue {
     private final GuardedWriteQueue writes;
     private int allocatingTokens;
     private int adopting;
+
+    /** The last token that this queue has taken from a token counter; 0 = none. */
+    private long lastAllocated;
 
     /** Whether the next request waits because too many others are in flight. */
     private boolean waitsForLimit;
@@ -476,7 +479,7 @@ final class LockQueue {
         if (counterKey.isPresent() && waiting.contains(head)) {
             allocatingTokens++;
             head.tokenAllocator = new FencingTokenAllocator(
-                    backend, lease, counterKey.get(), why -> onTokenAllocated(head, lease, why));
+                    backend, lease, claim, counterKey.get(), lastAllocated, why -> onTokenAllocated(head, lease, why));
             head.tokenAllocator.begin();
         } else {
             deliver(head, lease);
@@ -493,6 +496,7 @@ final class LockQueue {
             head.unusedGrantReason = String.valueOf(why.get().getMessage());
             release(lease, Math.max(0, lease.leftNanos()));
         } else {
+            lastAllocated = lease.token();
             deliver(head, lease);
         }
         pump();

@@ -4,8 +4,8 @@ import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.dynamodb.items.DynamoOutcome;
-import io.claviger.internal.Reasons;
-import io.claviger.internal.Throttling;
+import io.claviger.internal.failure.Reasons;
+import io.claviger.internal.failure.Throttling;
 import java.time.Duration;
 
 /** Converts a failed read to the exception of the API. */

@@ -3,7 +3,7 @@ package io.claviger.dynamodb.locks;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.items.StoredGrant;
-import io.claviger.internal.LimitShares;
+import io.claviger.engine.LimitShares;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.dynamodb.items.DynamoOutcome.FailureCause;
-import io.claviger.internal.AccessDenialReason;
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.AccessDenialReason;
+import io.claviger.internal.failure.Reasons;
 import io.claviger.watch.PollingChangeFeed;
 
 /**

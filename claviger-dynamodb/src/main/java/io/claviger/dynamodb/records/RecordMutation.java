@@ -18,6 +18,9 @@ public sealed interface RecordMutation {
     /** Whether this is a deletion, which needs an existing record. */
     boolean isDeletion();
 
+    /** Whether this change may take a lock from its holder, as a write of dynalock's own API does. */
+    boolean mayEndLock();
+
     /** Returns the changes of a write that is sent now, without those of the version. */
     List<AttributeChange> changes(long nowMillis);
 
@@ -28,6 +31,11 @@ public sealed interface RecordMutation {
      * @param form the type of the value
      */
     record Put(Object payload, String form, PutOptions options) implements RecordMutation {
+        @Override
+        public boolean mayEndLock() {
+            return false;
+        }
+
         @Override
         public boolean isDeletion() {
             return false;
@@ -46,6 +54,11 @@ public sealed interface RecordMutation {
     /** Sets an attribute value and the time to live. Without a value, the record keeps the value that it has. */
     record RawPut(Optional<Object> payload, Optional<Duration> timeToLive) implements RecordMutation {
         @Override
+        public boolean mayEndLock() {
+            return true;
+        }
+
+        @Override
         public boolean isDeletion() {
             return false;
         }
@@ -63,7 +76,7 @@ public sealed interface RecordMutation {
     }
 
     /** Deletes a record by leaving an expired one, so that its version can continue. */
-    record Delete() implements RecordMutation {
+    record Delete(boolean mayEndLock) implements RecordMutation {
         @Override
         public boolean isDeletion() {
             return true;

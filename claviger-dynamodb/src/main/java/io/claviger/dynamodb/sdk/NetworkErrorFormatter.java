@@ -1,7 +1,6 @@
 package io.claviger.dynamodb.sdk;
 
 import io.claviger.dynamodb.items.LinkageErrorFormatter;
-import io.claviger.internal.RequiredModule;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
@@ -88,12 +87,12 @@ public final class NetworkErrorFormatter {
             // Java puts a slash before an address without a host name.
             return Optional.of("no connection: " + shortened(message.replace(": /", ": ")));
         } else if (cause instanceof SSLException && isUntrusted(cause)) {
-            return Optional.of("its certificate is not trusted ("
-                    + shortened(message).split(": ", 2)[0] + "). Check the endpoint, and name its CA with AWS_CA_BUNDLE"
-                    + RequiredModule.adviceForTls());
+            return Optional.of(
+                    "its certificate is not trusted (" + shortened(message).split(": ", 2)[0]
+                            + "). Check the endpoint, and name its CA with AWS_CA_BUNDLE");
         } else if (cause instanceof SSLException) {
             return Optional.of("no TLS with it: " + shortened(message)
-                    + "; an endpoint without TLS begins with http://, not https://" + RequiredModule.adviceForTls());
+                    + "; an endpoint without TLS begins with http://, not https://");
         } else if (cause.getClass().getSimpleName().equals(NO_JSON)) {
             return Optional.of(SdkExceptionClassifier.notDynamoDbMessage("it does not write JSON"));
         } else if (SdkErrorKind.of(cause) == SdkErrorKind.CLOSED_BEFORE_RESPONSE) {

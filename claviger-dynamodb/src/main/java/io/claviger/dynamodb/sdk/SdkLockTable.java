@@ -11,7 +11,7 @@ import io.claviger.dynamodb.items.PrimaryKeyMapper;
 import io.claviger.dynamodb.locks.DaemonThreadEventLoop;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
-import io.claviger.local.SystemTimeSource;
+import io.claviger.spi.SystemTimeSource;
 import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
@@ -40,6 +41,7 @@ import software.amazon.awssdk.services.dynamodb.model.PutItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.ReturnValue;
 import software.amazon.awssdk.services.dynamodb.model.ReturnValuesOnConditionCheckFailure;
 import software.amazon.awssdk.services.dynamodb.model.ScanRequest;
+import software.amazon.awssdk.services.dynamodb.model.Tag;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
@@ -158,6 +160,13 @@ public final class SdkLockTable implements DynamoLockTable {
     /** Describes the table. The future fails with the SDK's exception. */
     public CompletableFuture<DescribeTableResponse> describe(DescribeTableRequest request) {
         return client.describeTable(request);
+    }
+
+    /** Reads the first page of the table's tags. The future fails with the SDK's exception. */
+    public CompletableFuture<Map<String, String>> tags(String arn, Duration timeout) {
+        return client.listTagsOfResource(request ->
+                        request.resourceArn(arn).overrideConfiguration(limits -> limits.apiCallTimeout(timeout)))
+                .thenApply(response -> response.tags().stream().collect(Collectors.toMap(Tag::key, Tag::value)));
     }
 
     /** Updates an item whose primary key comes from another mapping. */

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,16 +53,28 @@ class AwsDestinationResolverTest {
 
     @ParameterizedTest
     @CsvSource({
-        "-Daws.region=a AWS_REGION=b AWS_DEFAULT_REGION=c, a, 0",
-        "AWS_REGION=b AWS_DEFAULT_REGION=c, b, 1",
-        "AWS_REGION=b, b, 0",
-        "AWS_REGION= AWS_DEFAULT_REGION=c, c, 0",
-        "AWS_REGION= AWS_DEFAULT_REGION=, d, 0"
+        "-Daws.region=a AWS_REGION=b AWS_DEFAULT_REGION=c, a",
+        "AWS_REGION=b AWS_DEFAULT_REGION=c, b",
+        "AWS_REGION=b, b",
+        "AWS_REGION= AWS_DEFAULT_REGION=c, c",
+        "AWS_REGION= AWS_DEFAULT_REGION=, d"
     })
-    void theOrderOfRegionsStays(String settings, String region, int warned) throws IOException {
+    void theOrderOfRegionsStays(String settings, String region) throws IOException {
         assertThat(destination(settings, "[default]\nregion=d").region().map(AwsSetting::value))
                 .contains(region);
-        assertThat(warnings).hasSize(warned);
+        assertThat(warnings).isEmpty();
+    }
+
+    @Test
+    void anotherRegionThanThatOfBoto3_isRefusedForATableOfLynk_unlessItIsAnArn() {
+        Function<String, AwsDestinationResolver> ofLynk = table -> new AwsDestinationResolver(
+                environment("AWS_REGION=eu-west-1 AWS_DEFAULT_REGION=c"),
+                new AwsOptions(Optional.of(table), Optional.empty(), Optional.empty(), true, warnings::add));
+        assertThatThrownBy(() -> ofLynk.apply("locks"))
+                .isInstanceOf(RejectedException.class)
+                .hasMessageContaining("They use different tables");
+        assertThat(ofLynk.apply("arn:aws:dynamodb:eu-west-1:1:table/locks").region())
+                .isPresent();
     }
 
     @Test

@@ -226,4 +226,17 @@ class CrashedHolderTest {
         }
         space.close();
     }
+
+    @ParameterizedTest
+    @EnumSource
+    void S2_killedHolderLeavesTheListOfAClientThatOnlyLocks(DynamoLayout layout) {
+        try (InMemoryContractBackend space = new InMemoryContractBackend(layout);
+                LockClient observer = LockClient.over(space.backend("observer"))) {
+            take(victim(space), "x");
+            kill();
+            assertThat(observer.holders("x")).hasSize(1);
+            space.advance(VirtualTimeFixture.LEASE.plus(LATER));
+            assertThat(observer.holders("x")).isEmpty();
+        }
+    }
 }

@@ -13,7 +13,7 @@ import io.claviger.dynamodb.items.MultiPermitItemLayout;
 import io.claviger.dynamodb.items.NativeItemLayout;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import io.claviger.engine.Rejection;
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.Reasons;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;

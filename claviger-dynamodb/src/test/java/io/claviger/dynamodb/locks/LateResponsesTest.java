@@ -48,6 +48,8 @@ class LateResponsesTest {
     @Test
     void S7_anAdoptionCountsFromTheSending() {
         String ticket = done(take(b, "x", MANUAL).handOffAsync(LEASE));
+        // The clock passes the token, so that one write suffices.
+        space.advance(DELAY);
         assertEndsBeforeTheNextGrant(() -> a.adoptAsync(ticket));
     }
 

@@ -49,6 +49,20 @@ class LossCausesTest {
         assertThat(world.warnings).hasSize(1);
     }
 
+    @Test
+    void theLeaseOfAPoolSaysWhyItsRenewalsFail() {
+        try (UnreliableTableFixture pools = new UnreliableTableFixture(DynamoLayout.NATIVE)) {
+            Party holder = pools.party();
+            Lease item = pools.await(holder.client().pool("gpus", List.of("a")).acquireAsync());
+            assertThat(item.renewalFailure()).isEmpty();
+            holder.table().refuse(UnreliableLockTable.EXPIRED);
+
+            pools.passSeconds(11);
+
+            assertThat(item.renewalFailure()).contains(UnreliableLockTable.EXPIRED.message());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void S7_aLossNamesItsCause_evenIfTheLastRenewalTimesOut(boolean throttled) {

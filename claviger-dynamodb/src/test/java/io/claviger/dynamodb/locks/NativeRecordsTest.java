@@ -114,7 +114,7 @@ class NativeRecordsTest extends VirtualTimeFixture {
         tableOfA.silent(true);
         passSeconds(60);
 
-        assertThat(b.holders("job")).as("for a client that only locks").hasSize(1);
+        assertThat(b.holders("job")).as("for a client that only locks").isEmpty();
         assertThat(JobRuns.of(b).get("job", "k").orElseThrow().state()).isEqualTo(JobRun.State.ABANDONED);
     }
 

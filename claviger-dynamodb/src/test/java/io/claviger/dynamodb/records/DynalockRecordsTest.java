@@ -87,13 +87,8 @@ class DynalockRecordsTest extends VirtualTimeFixture {
         assertThat(item("key").map("payload")).isNotNull();
         assertThat(store.get("key").orElseThrow().value().asText())
                 .isEqualTo("{\"a\":[1,2.5,{\"b\":null}],\"ok\":true}");
-        for (String json : List.of(
-                "[1]",
-                "{\"\":1}",
-                "{\"n\":1e400}",
-                "{\"n\":1" + "1".repeat(38) + "}",
-                "{\"n\":1,\"n\":2}",
-                "{\"n\":\"\\ud800\"}")) {
+        for (String json :
+                List.of("[1]", "{\"\":1}", "{\"n\":1e400}", "{\"n\":1" + "1".repeat(38) + "}", "{\"n\":1,\"n\":2}")) {
             store.put("key", Value.json(json));
             assertThat(item("key").text("payload")).isEqualTo(json);
             assertThat(store.get("key").orElseThrow().value()).isEqualTo(Value.json(json));
@@ -240,5 +235,35 @@ class DynalockRecordsTest extends VirtualTimeFixture {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContainingAll("1024", "1026");
         assertThat(item("odd").has("version")).isFalse();
+    }
+
+    @Test
+    void S1_aWriteDoesNotTakeALockFromItsHolder() {
+        Lease lease = take(a, "x");
+        assertThatThrownBy(() -> other.put("x", Value.text("v")))
+                .isInstanceOf(RejectedException.class)
+                .hasMessageContaining("is a lock that is held");
+        assertThatThrownBy(() -> other.delete("x")).isInstanceOf(RejectedException.class);
+        long version = other.get("x").orElseThrow().version();
+        assertThatThrownBy(() -> other.atomicDelete("x", version)).isInstanceOf(RejectedException.class);
+        lease.release();
+        assertThat(other.put("x", Value.text("v")).value().asText()).isEqualTo("v");
+    }
+
+    @Test
+    void S2_aClientOfDynalockIsListedWithoutItsPredecessorsToken() {
+        take(a, "x").release();
+        dynalockPuts("x", "", 30);
+        assertThat(b.holders("x")).singleElement().satisfies(holder -> {
+            assertThat(holder.hasToken()).isFalse();
+            assertThatThrownBy(holder::token).isInstanceOf(UnsupportedOperationException.class);
+        });
+    }
+
+    @Test
+    void aDocumentWithHalfACharacterIsRefused() {
+        assertThatThrownBy(() -> store.put("key", Value.json("{\"n\":\"\\ud800\"}")))
+                .hasMessageContaining("unpaired surrogate");
+        assertThat(store.get("key")).isEmpty();
     }
 }

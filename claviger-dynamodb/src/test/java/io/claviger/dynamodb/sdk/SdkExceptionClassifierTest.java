@@ -74,7 +74,8 @@ class SdkExceptionClassifierTest {
         for (Error error : List.of(
                 new NoSuchMethodError("'void software.amazon.awssdk.core.SdkField.of()'"),
                 new NoClassDefFoundError("software/amazon/awssdk/core/SdkField"),
-                new NoSuchFieldError("BUSINESS_METRICS"))) {
+                new NoSuchFieldError(
+                        "Class software.amazon.awssdk.core.SdkField does not have member field 'int SIZE'"))) {
             assertFailure(
                     SdkClientException.create("failed", error),
                     WriteEffect.PERHAPS_DONE,

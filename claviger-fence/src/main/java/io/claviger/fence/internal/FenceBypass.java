@@ -10,11 +10,11 @@ public final class FenceBypass {
         return IS_ACTIVE.get() != null;
     }
 
-    static void begin() {
+    public static void begin() {
         IS_ACTIVE.set(true);
     }
 
-    static void end() {
+    public static void end() {
         IS_ACTIVE.remove();
     }
 }

@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.TypoSuggester;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.TypoSuggester;
 import io.claviger.server.access.AccessYamlReader.ListItem;
 import io.claviger.server.access.AccessYamlReader.MappingEntry;
 import io.claviger.server.access.Identity.Credentials;

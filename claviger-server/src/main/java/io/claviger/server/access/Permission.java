@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
-import io.claviger.internal.StrayCharacters;
-import io.claviger.internal.TypoSuggester;
+import io.claviger.internal.text.StrayCharacters;
+import io.claviger.internal.text.TypoSuggester;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;

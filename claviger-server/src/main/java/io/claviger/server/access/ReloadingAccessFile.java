@@ -2,7 +2,11 @@ package io.claviger.server.access;
 
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.SmallFileReader;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,7 +37,7 @@ public final class ReloadingAccessFile {
     private ReadResult lastHandled;
 
     private ReloadingAccessFile(Path file, boolean clientCa) throws BadSecurityFileException {
-        byte[] content = SmallFileReader.read(AccessYamlReader.FILE_KIND, file);
+        byte[] content = readProtected(file);
         this.file = file;
         this.clientCa = clientCa;
         this.rules = AccessRules.parse(file, content, clientCa);
@@ -45,7 +49,7 @@ public final class ReloadingAccessFile {
      * Reads a file.
      *
      * @param clientCa whether the server verifies client certificates; if not, {@code certificates} is an error
-     * @throws BadSecurityFileException if the file cannot be read or is invalid
+     * @throws BadSecurityFileException if the file cannot be read, is invalid, or can be changed by all users
      */
     public static ReloadingAccessFile open(Path file, boolean clientCa) throws BadSecurityFileException {
         return new ReloadingAccessFile(file, clientCa);
@@ -94,10 +98,29 @@ public final class ReloadingAccessFile {
 
     private ReadResult read() {
         try {
-            return new ReadResult(SmallFileReader.read(AccessYamlReader.FILE_KIND, file), "");
+            return new ReadResult(readProtected(file), "");
         } catch (BadSecurityFileException bad) {
             return new ReadResult(new byte[0], String.valueOf(bad.getMessage()));
         }
+    }
+
+    /** Checks only the file's own mode, because all users can write to the directories that Kubernetes mounts. */
+    private static byte[] readProtected(Path file) throws BadSecurityFileException {
+        byte[] content = SmallFileReader.read(AccessYamlReader.FILE_KIND, file);
+        PosixFileAttributeView mode = Files.getFileAttributeView(file, PosixFileAttributeView.class);
+        try {
+            if (mode != null && mode.readAttributes().permissions().contains(PosixFilePermission.OTHERS_WRITE)) {
+                throw new BadSecurityFileException(
+                        AccessYamlReader.FILE_KIND,
+                        file,
+                        "all users of this host can change it, and so give themselves any role. Run: chmod o-w "
+                                + file);
+            }
+        } catch (IOException replaced) {
+            throw new BadSecurityFileException(
+                    AccessYamlReader.FILE_KIND, file, "cannot be read: " + replaced.getMessage());
+        }
+        return content;
     }
 
     private void apply(ReadResult found) {

@@ -1,7 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.engine.NameRangeFilter;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.claviger.server.admin;
 
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.once.FailedAttempt;
 import io.claviger.once.FailedAttemptsRecord;
 import java.util.ArrayList;

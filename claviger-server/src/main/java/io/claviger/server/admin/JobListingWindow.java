@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,32 @@ final class JobListingWindow {
     private static final Comparator<SortKey> ORDER =
             Comparator.comparing(SortKey::trouble).thenComparing(SortKey::name);
 
-    private record SortKey(JobStatus.State trouble, String name) {
+    /** In the order of the list. */
+    private enum Trouble {
+        OVERDUE,
+        FAILED,
+        WARNED,
+        NONE;
+
+        static Trouble of(JobStatus job) {
+            if (job.needsAttention()) {
+                return job.state() == JobStatus.State.OVERDUE ? OVERDUE : FAILED;
+            }
+            return job.mutedUntil().isEmpty() && !job.warnings().isEmpty() ? WARNED : NONE;
+        }
+    }
+
+    /**
+     * The jobs of a listing.
+     *
+     * @param prefix the start of their names
+     * @param text a part of their names, in any case
+     */
+    record Selection(String prefix, String text, JobFilter filter) {
+        static final Selection ALL = new Selection("", "", JobFilter.ALL);
+    }
+
+    private record SortKey(Trouble trouble, String name) {
         long bytes() {
             return KEY_BYTES + (long) Character.BYTES * name.length();
         }
@@ -39,13 +65,13 @@ final class JobListingWindow {
     private record SeekPoint(SortKey key, int number) {}
 
     private final RecordScanner records;
-    private final String prefix;
+    private final Selection selection;
+    private final Predicate<JobStatus> hasText;
     private final JobStatusScanner.Scope scope;
-    private final JobFilter filter;
     private final @Nullable SortKey after;
     private final NavigableSet<SortKey> keys = new TreeSet<>(ORDER);
     private final Map<JobStatus.State, Integer> counts = new EnumMap<>(JobStatus.State.class);
-    private final Map<JobStatus.State, Integer> seenCounts = new EnumMap<>(JobStatus.State.class);
+    private final Map<Trouble, Integer> seenCounts = new EnumMap<>(Trouble.class);
     private final List<SeekPoint> seekPoints = new ArrayList<>();
     private long seekPointBytes;
     private long spacing = 1;
@@ -54,6 +80,7 @@ final class JobListingWindow {
     private int jobsBefore;
 
     private int muted;
+    private int warned;
     private int failedUnwatched;
     private int found;
     private boolean complete;
@@ -63,33 +90,29 @@ final class JobListingWindow {
     private @Nullable SortKey end;
 
     private JobListingWindow(
-            RecordScanner records,
-            String prefix,
-            JobStatusScanner.Scope scope,
-            JobFilter filter,
-            @Nullable SortKey after) {
+            RecordScanner records, Selection selection, JobStatusScanner.Scope scope, @Nullable SortKey after) {
         this.records = records;
-        this.prefix = prefix;
+        this.selection = selection;
+        this.hasText = Listings.matches(selection.text(), JobStatus::name);
         this.scope = scope;
-        this.filter = filter;
         this.after = after;
     }
 
-    /** Scans the jobs whose names begin with a prefix. The counts of the states ignore the filter. Blocks. */
-    static JobListingWindow first(
-            RecordScanner records, String prefix, JobStatusScanner.Scope scope, JobFilter filter) {
-        return new JobListingWindow(records, prefix, scope, filter, null).fill();
+    /** Scans the selected jobs. The counts of the states ignore the filter. Blocks. */
+    static JobListingWindow first(RecordScanner records, Selection selection, JobStatusScanner.Scope scope) {
+        return new JobListingWindow(records, selection, scope, null).fill();
     }
 
     private JobListingWindow fill() {
-        complete = new JobStatusScanner(records, scope, job -> add(job.watchedStatus(), job.isWatched()))
-                .read(prefix)
+        complete = new JobStatusScanner(
+                        records, scope, job -> add(job.watchedStatus(), job.isWatched() || job.isKeyed()))
+                .read(selection.prefix())
                 .isComplete();
         return this;
     }
 
     private void add(JobStatus job, boolean isWatched) {
-        if (!job.name().startsWith(prefix)) {
+        if (!job.name().startsWith(selection.prefix()) || !hasText.test(job)) {
             return;
         }
         if (job.mutedUntil().isPresent()) {
@@ -98,11 +121,13 @@ final class JobListingWindow {
             counts.merge(job.state(), 1, Integer::sum);
             failedUnwatched += !isWatched && job.state() == JobStatus.State.FAILED ? 1 : 0;
         }
-        if (!filter.matches(job)) {
+        Trouble trouble = Trouble.of(job);
+        warned += trouble == Trouble.WARNED ? 1 : 0;
+        if (!selection.filter().matches(job)) {
             return;
         }
         found++;
-        SortKey key = new SortKey(job.needsAttention() ? job.state() : JobStatus.State.OK, job.name());
+        SortKey key = new SortKey(trouble, job.name());
         if (after == null) {
             addSeekPoint(key);
         }
@@ -155,7 +180,7 @@ final class JobListingWindow {
                 return this;
             }
             JobListingWindow window = new JobListingWindow(
-                            records, prefix, scope, filter, seekPoint.get().key())
+                            records, selection, scope, seekPoint.get().key())
                     .fill();
             if (window.jobsBefore <= position) {
                 return window;
@@ -177,7 +202,7 @@ final class JobListingWindow {
                 return names;
             }
             skipped = Math.max(0, skipped - window.keys.size());
-            window = new JobListingWindow(records, prefix, scope, filter, window.keys.last());
+            window = new JobListingWindow(records, selection, scope, window.keys.last());
         }
     }
 
@@ -188,6 +213,11 @@ final class JobListingWindow {
 
     int muted() {
         return muted;
+    }
+
+    /** Returns the number of jobs that have a warning, and are neither muted, overdue nor failed. */
+    int warned() {
+        return warned;
     }
 
     int failedUnwatched() {

@@ -37,7 +37,8 @@ public final class JobStatusQueries {
             int muted,
             boolean complete,
             List<Job> jobs,
-            int failedUnwatched) {}
+            int failedUnwatched,
+            int warned) {}
 
     record Job(
             String name,
@@ -52,6 +53,9 @@ public final class JobStatusQueries {
             @Nullable Double configuredToleranceSeconds,
             boolean watched,
             @Nullable String failure,
+            List<String> warnings,
+            int missedRuns,
+            @Nullable String missed,
             @Nullable IdleStarts idleStarts,
             JobPageSearch.Run lastRun,
             List<JobPageSearch.Run> runs) {
@@ -76,6 +80,9 @@ public final class JobStatusQueries {
                     job.failure()
                             .or(() -> job.failedStart().flatMap(JobStatus.Start::failure))
                             .orElse(null),
+                    job.warnings(),
+                    job.missedCount(),
+                    job.missedText().orElse(null),
                     job.idleStarts()
                             .map(idle -> new IdleStarts(
                                     idle.count(), idle.host(), idle.last().toEpochMilli()))
@@ -96,9 +103,9 @@ public final class JobStatusQueries {
         this.caller = caller;
     }
 
-    /** Returns a page, from 1, of the jobs whose names begin with a prefix. */
-    public CompletableFuture<Object> page(String prefix, JobFilter filter, int page) {
-        return scans.submit(caller, new AllJobsScan(prefix, filter), page);
+    /** Returns a page, from 1, of the jobs whose names begin with a prefix, and contain a text in any case. */
+    public CompletableFuture<Object> page(String prefix, String text, JobFilter filter, int page) {
+        return scans.submit(caller, new AllJobsScan(new JobListingWindow.Selection(prefix, text, filter)), page);
     }
 
     /** Returns a list with one job, or an empty one. */
@@ -111,10 +118,10 @@ public final class JobStatusQueries {
         return scans.submit(caller, new TroubledJobsScan(), 1);
     }
 
-    private record AllJobsScan(String prefix, JobFilter filter) implements RecordScanScheduler.Scan {
+    private record AllJobsScan(JobListingWindow.Selection selection) implements RecordScanScheduler.Scan {
         @Override
         public IntFunction<Object> run(RecordScanner records) {
-            JobListingWindow window = JobListingWindow.first(records, prefix, JobStatusScanner.Scope.ALL, filter);
+            JobListingWindow window = JobListingWindow.first(records, selection, JobStatusScanner.Scope.ALL);
             return page -> {
                 JobDetailsReader details = new JobDetailsReader(records);
                 window.names((page - 1) * AdminConsoleService.PAGE_SIZE, AdminConsoleService.PAGE_SIZE)
@@ -128,8 +135,9 @@ public final class JobStatusQueries {
         @Override
         public IntFunction<Object> run(RecordScanner records) {
             JobListingWindow window =
-                    JobListingWindow.first(records, "", JobStatusScanner.Scope.WATCHED, JobFilter.ALL);
-            int troubled = window.count(JobStatus.State.OVERDUE) + window.count(JobStatus.State.FAILED);
+                    JobListingWindow.first(records, JobListingWindow.Selection.ALL, JobStatusScanner.Scope.WATCHED);
+            int troubled =
+                    window.count(JobStatus.State.OVERDUE) + window.count(JobStatus.State.FAILED) + window.warned();
             JobDetailsReader details = new JobDetailsReader(records);
             window.names(0, Math.min(troubled, AdminConsoleService.PAGE_SIZE)).forEach(details::addIfTroubled);
             return page -> details.listing(window);
@@ -153,7 +161,13 @@ public final class JobStatusQueries {
                     job.flatMap(JobStatus::mutedUntil).isPresent() ? 1 : 0,
                     details.complete,
                     details.jobs,
-                    details.jobs.stream().anyMatch(Job::watched) ? 0 : count(state, JobStatus.State.FAILED));
+                    details.jobs.stream().anyMatch(Job::watched) ? 0 : count(state, JobStatus.State.FAILED),
+                    job.filter(found -> state.isPresent()
+                                            && found.isHealthy()
+                                            && !found.warnings().isEmpty())
+                                    .isPresent()
+                            ? 1
+                            : 0);
         }
 
         private static int count(Optional<JobStatus.State> state, JobStatus.State counted) {
@@ -174,7 +188,7 @@ public final class JobStatusQueries {
         void addIfTroubled(String name) {
             status(name, JobStatusScanner.Scope.WATCHED, record -> {})
                     .map(JobStatusEvaluator::watchedStatus)
-                    .filter(JobStatus::needsAttention)
+                    .filter(job -> job.needsAttention() || !job.warnings().isEmpty())
                     .ifPresent(job -> jobs.add(Job.of(job, true, List.of())));
         }
 
@@ -182,7 +196,8 @@ public final class JobStatusQueries {
             RecentJobRuns runs = new RecentJobRuns(name);
             return status(name, JobStatusScanner.Scope.ALL, runs::add).map(found -> {
                 JobStatus job = found.watchedStatus();
-                jobs.add(Job.of(job, found.isWatched(), shorten.apply(runs.of(job, records.engine()))));
+                jobs.add(Job.of(
+                        job, found.isWatched() || found.isKeyed(), shorten.apply(runs.of(job, records.engine()))));
                 return job;
             });
         }
@@ -227,7 +242,8 @@ public final class JobStatusQueries {
                     window.muted(),
                     complete && window.isComplete(),
                     jobs,
-                    window.failedUnwatched());
+                    window.failedUnwatched(),
+                    window.warned());
         }
     }
 }

@@ -47,7 +47,8 @@ final class RecentJobRuns {
     /** Returns the runs, the newest first. Blocks. */
     List<JobPageSearch.Run> of(JobStatus job, RecordScanner.BlockingEngine engine) {
         if (last.isEmpty() && job.hasRun()) {
-            last.add(new JobRunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true, job.reason()));
+            last.add(new JobRunRecord(
+                    job.lastRun(), job.occurrence(), 0, Optional.empty(), true, job.reason(), Optional.empty()));
         }
         List<JobPageSearch.Run> runs = new ArrayList<>();
         job.occurrence()

@@ -5,7 +5,7 @@ import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineLimits;
 import io.claviger.engine.RecordUsage;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.FairShareReserve;
 import io.claviger.server.sequencer.CommandMemoryEstimator;

@@ -2,7 +2,7 @@ package io.claviger.server.gate;
 
 import io.claviger.engine.ClientHoldingsView;
 import io.claviger.engine.RecordUsage;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;

@@ -1,7 +1,7 @@
 package io.claviger.server.gate;
 
 import io.claviger.engine.WatchSelection;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.server.access.AccessRole;
 import io.claviger.server.access.Caller;
 import java.nio.charset.StandardCharsets;

@@ -10,18 +10,24 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a history over restarts, as one JSON object in each line. The file is written without fsync, so a crash
+ * Keeps a history over restarts, as one JSON object in each line. Events are appended without fsync, so a crash
  * of the machine may lose the last events. Used by one thread.
+ *
+ * <p>A compaction writes a copy, which then replaces the file atomically. But if an operator has opened the file to a
+ * log collector, it is rewritten in place, because the server could not give its owner, group and ACL to a new file.
+ * The copy then protects the events against a crash.
  */
 final class HistoryFile {
     /** How much the file may grow before it is written anew with the events that are still in memory: 4 MiB. */
@@ -30,6 +36,7 @@ final class HistoryFile {
     private static final Logger log = LoggerFactory.getLogger(HistoryFile.class);
 
     private final Path file;
+    private final Path copy;
     private final Consumer<HistoryEvent> restore;
     private final Supplier<List<HistoryEvent>> kept;
     private long maxBytes = MAX_GROWTH_BYTES;
@@ -42,6 +49,7 @@ final class HistoryFile {
 
     private HistoryFile(Path file, Consumer<HistoryEvent> restore, Supplier<List<HistoryEvent>> kept) {
         this.file = file;
+        this.copy = file.resolveSibling(file.getFileName() + ".new");
         this.restore = restore;
         this.kept = kept;
     }
@@ -54,15 +62,36 @@ final class HistoryFile {
 
     /** Reads the events of earlier runs into the history. Warns of lines that it cannot read, and skips them. */
     void read() {
-        if (!Files.exists(file)) {
-            return;
+        try {
+            if (Files.exists(file)) {
+                read(file).ifPresent(this::warnAboutSkipped);
+            }
+            if (Files.exists(copy)) {
+                recoverFromCopy();
+            }
+        } catch (IOException | UncheckedIOException unusable) {
+            warn(unusable);
         }
+    }
+
+    /** Returns a description of the skipped lines, if there are any. */
+    private Optional<String> read(Path from) throws IOException {
         // This reader replaces damaged characters. Other readers stop there, and would lose the rest.
-        try (BufferedReader lines = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
-            HistoryJsonCodec.read(lines.lines(), restore).ifPresent(this::warnAboutSkipped);
-        } catch (IOException | UncheckedIOException unreadable) {
-            warn(unreadable);
+        try (BufferedReader lines = new BufferedReader(new InputStreamReader(Files.newInputStream(from), UTF_8))) {
+            return HistoryJsonCodec.read(lines.lines(), restore);
         }
+    }
+
+    /**
+     * Recovers from an interrupted compaction. Either the file or its copy is complete, so this merges them. The
+     * history ignores an event that it reads twice.
+     */
+    private void recoverFromCopy() throws IOException {
+        // If a line of the copy is cut off, the file is the complete one.
+        var unused = read(copy);
+        appendLines(kept.get());
+        sync(file);
+        Files.delete(copy);
     }
 
     private void warnAboutSkipped(String lines) {
@@ -89,19 +118,41 @@ final class HistoryFile {
     /** Appends events. If the file cannot be written, logs that once, and the events stay in memory only. */
     void append(List<HistoryEvent> events) {
         try {
-            PrivateFiles.createIfMissing(file);
-            endLastLine();
-            write(file, events, StandardOpenOption.APPEND);
+            appendLines(events);
             if (Files.size(file) > maxBytes) {
-                Path next = file.resolveSibling(file.getFileName() + ".new");
-                PrivateFiles.createIfMissing(next);
-                write(next, kept.get(), StandardOpenOption.TRUNCATE_EXISTING);
-                PrivateFiles.rename(next, file);
-                maxBytes = Files.size(file) + MAX_GROWTH_BYTES;
+                compact();
             }
             failed = false;
         } catch (IOException unwritable) {
             warn(unwritable);
+        }
+    }
+
+    private void appendLines(List<HistoryEvent> events) throws IOException {
+        PrivateFiles.createIfMissing(file);
+        endLastLine();
+        write(file, events, StandardOpenOption.APPEND);
+    }
+
+    private void compact() throws IOException {
+        List<HistoryEvent> events = kept.get();
+        PrivateFiles.createIfMissing(copy);
+        write(copy, events, StandardOpenOption.TRUNCATE_EXISTING);
+        sync(copy);
+        if (PrivateFiles.isPrivate(file)) {
+            PrivateFiles.rename(copy, file);
+        } else {
+            sync(copy.resolveSibling("."));
+            write(file, events, StandardOpenOption.TRUNCATE_EXISTING);
+            sync(file);
+            Files.delete(copy);
+        }
+        maxBytes = Files.size(file) + MAX_GROWTH_BYTES;
+    }
+
+    private static void sync(Path fileOrDirectory) throws IOException {
+        try (FileChannel opened = FileChannel.open(fileOrDirectory, StandardOpenOption.READ)) {
+            opened.force(true);
         }
     }
 

@@ -192,7 +192,7 @@ public final class LockEventHistory implements EngineObserver {
     /** Records a client without the right password. */
     public void refused(String address) {
         metrics.refused();
-        add(event(Kind.REFUSED, address, "wrong or missing password"));
+        add(event(Kind.REFUSED, ProtocolTexts.unknownClientLabel(address), "wrong or missing password"));
     }
 
     /** Records a request that an identity may not make. The event has no lock, because it may not exist. */

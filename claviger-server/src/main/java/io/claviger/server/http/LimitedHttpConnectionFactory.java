@@ -71,6 +71,7 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
     }
 
     private final class LimitedConnection extends HttpConnection {
+        private boolean isArriving = true;
         private Scheduler.@Nullable Task arrivalTimer;
         private Backlog.@Nullable ConnectionUsage longHeaders;
         private volatile long longHeaderBytes;
@@ -84,6 +85,7 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
         @Override
         public void onFillable() {
             super.onFillable();
+            startArrivalTimer();
             countHeaders(0);
         }
 
@@ -139,8 +141,13 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
             super.onClose(cause);
         }
 
+        private synchronized void beginArrival() {
+            isArriving = true;
+        }
+
+        /** Most requests arrive in one piece, and need no timer, which would wake the scheduler's thread. */
         private synchronized void startArrivalTimer() {
-            if (arrivalTimer == null) {
+            if (isArriving && arrivalTimer == null && getEndPoint().isOpen()) {
                 arrivalTimer = getConnector()
                         .getScheduler()
                         .schedule(() -> getEndPoint().close(), arrivalTimeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -148,6 +155,7 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
         }
 
         private synchronized void cancelArrivalTimer() {
+            isArriving = false;
             if (arrivalTimer != null) {
                 arrivalTimer.cancel();
                 arrivalTimer = null;
@@ -163,7 +171,7 @@ final class LimitedHttpConnectionFactory extends HttpConnectionFactory {
                 @Override
                 public void messageBegin() {
                     if (!isRequestBufferEmpty()) {
-                        startArrivalTimer();
+                        beginArrival();
                     }
                     headers = 0;
                     super.messageBegin();

@@ -1,7 +1,7 @@
 package io.claviger.server.ldlm;
 
 import io.claviger.engine.Event;
-import io.claviger.internal.SessionIdFormat;
+import io.claviger.internal.text.SessionIdFormat;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.UnlockResponse;

@@ -89,7 +89,7 @@ public final class Backlog {
             total -= largest.bytes;
             evicted.add(largest);
         }
-        return evicted;
+        return Collections.unmodifiableList(evicted);
     }
 
     private ConnectionUsage nextToClose() {

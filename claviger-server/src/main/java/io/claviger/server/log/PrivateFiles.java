@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -19,7 +18,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the files of a data directory for the server's user only, because they contain secrets. An existing file keeps
- * its mode, also when it is replaced, since an operator may have opened it to a reader such as a log collector.
+ * its mode, since an operator may have opened it to a reader.
+ *
+ * <p>A server must never change the owner or the group of a file. Users have copies of a systemd unit whose filter kills
+ * the process for any {@code chown}, even for one that changes nothing.
  */
 public final class PrivateFiles {
     static final FileAttribute<Set<PosixFilePermission>> DIRECTORY = permissions("rwx------");
@@ -45,10 +47,12 @@ public final class PrivateFiles {
 
     /** Creates a directory and its parents, unless they exist. Does not make them durable. */
     public static void createDirectories(Path directory) throws IOException {
-        // Java 17 would refuse a link to a directory.
-        if (!Files.isDirectory(directory)) {
-            Files.createDirectories(directory, DIRECTORY);
-        }
+        Files.createDirectories(directory, DIRECTORY);
+    }
+
+    /** Returns whether only its owner may use a file. An ACL that admits others shows in the mode too. */
+    public static boolean isPrivate(Path file) throws IOException {
+        return FILE.value().containsAll(Files.getPosixFilePermissions(file));
     }
 
     /** Makes a file private that a library has created. Its directory must be private, to protect it until now. */
@@ -56,22 +60,19 @@ public final class PrivateFiles {
         setMode(file, FILE.value());
     }
 
-    /** Renames a file atomically. If it replaces another file, it takes that one's group and mode. */
+    /**
+     * Renames a file atomically. If it replaces a file of the same group, it takes that one's mode. The mode of a file
+     * of another group would admit the wrong users.
+     */
     public static void rename(Path from, Path to) throws IOException {
         if (Files.isRegularFile(to)) {
             PosixFileAttributes replaced = Files.readAttributes(to, PosixFileAttributes.class);
-            setGroup(from, replaced.group());
-            setMode(from, replaced.permissions());
+            PosixFileAttributes replacement = Files.readAttributes(from, PosixFileAttributes.class);
+            if (replacement.group().equals(replaced.group())) {
+                setMode(from, replaced.permissions());
+            }
         }
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    private static void setGroup(Path file, GroupPrincipal group) {
-        try {
-            Files.setAttribute(file, "posix:group", group, LinkOption.NOFOLLOW_LINKS);
-        } catch (IOException refused) {
-            log.debug("Cannot give {} to the group {}, of which this user may be no member", file, group, refused);
-        }
     }
 
     private static void setMode(Path file, Set<PosixFilePermission> mode) {

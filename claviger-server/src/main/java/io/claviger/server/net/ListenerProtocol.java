@@ -1,6 +1,6 @@
 package io.claviger.server.net;
 
-import io.claviger.internal.Reasons;
+import io.claviger.internal.failure.Reasons;
 import java.util.Locale;
 
 /** The protocol of a listener. {@link Reasons} attaches it to the exception of a listener that cannot open its port. */

@@ -4,7 +4,7 @@ import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Origin;
 import io.claviger.engine.RecordWriteGuard;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 

@@ -17,36 +17,38 @@ public final class NodeCaValidator {
      * Checks that no certificate of a client is valid for a node.
      *
      * @param nodeCa the authority of the nodes' certificates; empty if they have none
-     * @return a warning, if the checks of clients can be bypassed by acting as a node
-     * @throws BadSecurityFileException if that authority also vouches for the clients of an access file,
-     *     or a file cannot be read
+     * @return the warning of {@link #withoutCa}, if there is no such authority
+     * @throws BadSecurityFileException if that authority also vouches for clients that need more than their
+     *     certificate, or a file cannot be read
      */
     public static Optional<String> check(Security security, Optional<Path> nodeCa) throws BadSecurityFileException {
-        boolean hasRoles = security.accessFile().isPresent();
         if (nodeCa.isEmpty()) {
-            String protection = hasRoles ? "access file" : security.hasPassword() ? "password" : "client CA";
-            return security.authenticates()
-                    ? Optional.of("The " + protection
-                            + " does not protect the port for nodes: each local user on the nodes' machine can"
-                            + " act as a node, and read and change everything. Add --node-ca, --tls-cert and --tls-key")
-                    : Optional.empty();
+            return withoutCa(security);
         }
+        boolean hasRoles = security.accessFile().isPresent();
         TlsFiles files = security.tls();
         Path clientCa = files == null ? null : files.clientCa();
-        if (clientCa == null || !(hasRoles || security.hasPassword()) || !overlap(nodeCa.get(), clientCa)) {
-            return Optional.empty();
-        }
-        String remedy = "Sign the certificates of clients with another CA";
-        if (hasRoles) {
+        if (clientCa != null && (hasRoles || security.hasPassword()) && overlap(nodeCa.get(), clientCa)) {
             throw new BadSecurityFileException(
                     TlsFiles.CLIENT_CA,
                     clientCa,
-                    "its certificates are also valid for nodes (" + nodeCa.get()
-                            + "), so a client could bypass the access file. " + remedy);
+                    "its certificates are also valid for nodes (" + nodeCa.get() + "), so a client could bypass the "
+                            + protection(security) + ". Sign the certificates of clients with another CA");
         }
-        return Optional.of(
-                "The password does not protect the port for nodes: each client with a certificate can act as a node,"
-                        + " because --node-ca accepts it. " + remedy);
+        return Optional.empty();
+    }
+
+    /** Describes the gap that a node without a CA for nodes would have; empty if its clients need no credentials either. */
+    public static Optional<String> withoutCa(Security security) {
+        return security.authenticates()
+                ? Optional.of("The " + protection(security)
+                        + " does not protect the port for nodes: each local user on the nodes' machine can"
+                        + " act as a node, and read and change everything. Add --node-ca, --tls-cert and --tls-key")
+                : Optional.empty();
+    }
+
+    private static String protection(Security security) {
+        return security.accessFile().isPresent() ? "access file" : security.hasPassword() ? "password" : "client CA";
     }
 
     private static boolean overlap(Path nodeCa, Path clientCa) throws BadSecurityFileException {

@@ -2,6 +2,7 @@ package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.PemFile;
+import io.claviger.tls.UnexpiredTrustManager;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -80,7 +81,7 @@ public final class NodeTls {
     }
 
     private static SslContext build(SslContextBuilder builder, X509Certificate[] authority) throws SSLException {
-        return builder.trustManager(authority)
+        return builder.trustManager(new UnexpiredTrustManager(authority))
                 .sslProvider(SslProvider.JDK)
                 .protocols(TlsContexts.PROTOCOLS)
                 .build();

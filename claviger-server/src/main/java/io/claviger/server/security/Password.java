@@ -1,7 +1,8 @@
 package io.claviger.server.security;
 
-import io.claviger.internal.PasswordParser;
-import io.claviger.internal.TextFileDecoder;
+import io.claviger.internal.text.PasswordParser;
+import io.claviger.internal.text.PlaceholderDetector;
+import io.claviger.internal.text.TextFileDecoder;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.SmallFileReader;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,9 @@ import java.util.List;
  * password.
  */
 final class Password {
+    private static final String PLACEHOLDER =
+            "it looks like a placeholder, which Claviger does not expand. Write the password itself";
+
     /** The digests of {@link PasswordParser#acceptedForms}. */
     private final List<byte[]> digests;
 
@@ -30,14 +34,21 @@ final class Password {
      * @throws IllegalArgumentException if the text is not a valid password; the message does not contain the text
      */
     static Password of(String text) {
+        if (PlaceholderDetector.isWhole(text)) {
+            throw new IllegalArgumentException(PLACEHOLDER + ", or name a file that has it");
+        }
         return new Password(PasswordParser.acceptedForms(text));
     }
 
-    /** Reads a password from a file. */
+    /** Reads a password from a file. Only a template could fill that, so a text such as {@code $ECRET} is a password there. */
     static Password read(Path file) throws BadSecurityFileException {
         byte[] bytes = SmallFileReader.readPassword(file);
         try {
-            return of(TextFileDecoder.decode(bytes));
+            String text = TextFileDecoder.decode(bytes);
+            if (PlaceholderDetector.isWhole(text) && text.contains("{")) {
+                throw new IllegalArgumentException(PLACEHOLDER);
+            }
+            return new Password(PasswordParser.acceptedForms(text));
         } catch (IllegalArgumentException bad) {
             throw new BadSecurityFileException("password", file, String.valueOf(bad.getMessage()));
         }

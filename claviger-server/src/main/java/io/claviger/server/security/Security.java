@@ -1,6 +1,6 @@
 package io.claviger.server.security;
 
-import io.claviger.internal.SecretMasker;
+import io.claviger.internal.text.SecretMasker;
 import io.claviger.server.access.ReloadingAccessFile;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
@@ -30,6 +30,7 @@ public final class Security {
     private final @Nullable Path passwordFile;
     private final @Nullable Path accessFile;
     private final TrustedProxies proxies;
+    private final boolean insecure;
 
     private Security(Builder builder) {
         Path certificate = builder.certificate;
@@ -41,6 +42,7 @@ public final class Security {
         this.passwordFile = builder.passwordFile;
         this.accessFile = builder.accessFile;
         this.proxies = builder.proxies;
+        this.insecure = builder.insecure;
     }
 
     /** Returns the settings without TLS and without a password. */
@@ -68,9 +70,19 @@ public final class Security {
         return Optional.ofNullable(accessFile);
     }
 
+    /** Returns the file with the CAs or the certificates of clients; empty if there is none. */
+    public Optional<Path> clientCa() {
+        return Optional.ofNullable(tls).map(TlsFiles::clientCa);
+    }
+
     /** Returns the proxies that may name the client of an HTTP request. */
     public TrustedProxies trustedProxies() {
         return proxies;
+    }
+
+    /** Returns whether the operator accepts gaps in the protection; see {@link Builder#insecure}. */
+    public boolean isInsecure() {
+        return insecure;
     }
 
     /** Returns whether the server has a shared password. */
@@ -130,6 +142,7 @@ public final class Security {
         private @Nullable Path passwordFile;
         private @Nullable Path accessFile;
         private TrustedProxies proxies = TrustedProxies.NONE;
+        private boolean insecure;
 
         private Builder() {}
 
@@ -200,6 +213,15 @@ public final class Security {
         /** Sets the proxies that may name the client of an HTTP request. By default, there are none. */
         public Builder trustedProxies(TrustedProxies trusted) {
             this.proxies = trusted;
+            return this;
+        }
+
+        /**
+         * Sets whether a server without credentials serves the clients of any proxy. By default, it serves only those
+         * of {@link #trustedProxies}, because a proxy opens a listener on loopback to other machines.
+         */
+        public Builder insecure(boolean acceptsGaps) {
+            this.insecure = acceptsGaps;
             return this;
         }
 

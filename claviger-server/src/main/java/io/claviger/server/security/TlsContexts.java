@@ -2,12 +2,12 @@ package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.PemFile;
+import io.claviger.tls.UnexpiredTrustManager;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -43,7 +43,7 @@ record TlsContexts(
         SslContext grpc,
         X509Certificate certificate,
         Instant validUntil,
-        @Nullable TrustManagerFactory clients,
+        @Nullable X509TrustManager clients,
         Optional<Instant> clientCaValidUntil) {
     private static final Logger log = LoggerFactory.getLogger(TlsContexts.class);
 
@@ -51,9 +51,8 @@ record TlsContexts(
     static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
     void checkClient(X509Certificate[] chain) throws CertificateException {
-        X509TrustManager trust =
-                (X509TrustManager) Objects.requireNonNull(clients).getTrustManagers()[0];
-        trust.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
+        Objects.requireNonNull(clients)
+                .checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
     }
 
     static TlsContexts of(TlsFiles files, TlsFiles.Content content) throws BadSecurityFileException {
@@ -63,8 +62,9 @@ record TlsContexts(
         SslContextBuilder text = SslContextBuilder.forServer(key, chain).sslProvider(SslProvider.JDK);
         SslContextBuilder grpc = GrpcSslContexts.configure(SslContextBuilder.forServer(key, chain), SslProvider.JDK);
         X509Certificate[] authorities = files.authorities(content);
-        TrustManagerFactory clients =
-                files.requiresClientCertificate() ? trusting(authorities, files.clientCa() == null) : null;
+        X509TrustManager clients = !files.requiresClientCertificate()
+                ? null
+                : files.clientCa() == null ? trustingSystemCas() : new UnexpiredTrustManager(authorities);
         if (clients != null) {
             text.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
             grpc.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
@@ -84,17 +84,12 @@ record TlsContexts(
         }
     }
 
-    private static TrustManagerFactory trusting(X509Certificate[] authorities, boolean useSystemCas) {
+    private static X509TrustManager trustingSystemCas() {
         try {
-            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-            store.load(null, null);
-            for (X509Certificate authority : authorities) {
-                store.setCertificateEntry(String.valueOf(store.size()), authority);
-            }
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(useSystemCas ? null : store);
-            return trust;
-        } catch (GeneralSecurityException | IOException missing) {
+            trust.init((KeyStore) null);
+            return (X509TrustManager) trust.getTrustManagers()[0];
+        } catch (GeneralSecurityException missing) {
             throw new IllegalStateException("every Java runtime has CAs that it trusts", missing);
         }
     }

@@ -1,4 +1,4 @@
-// The failed attempts that a job with --keep-output has kept, on the job's page.
+// The failed attempts that claviger run has kept, on the job's page.
 import {when} from './parts.js';
 import {html} from './preact.js';
 import {count, shown} from './text.js';

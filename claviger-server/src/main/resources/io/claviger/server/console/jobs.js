@@ -1,8 +1,8 @@
 // Run-once jobs: the list with the last runs of each job, the runs of one job, and the warning of the overview.
 import {FailedAttempts} from './attempts.js';
-import {Chip, Command, Example, Name, Nothing, Pager, Table, Top, exactly, parameter, url, when} from './parts.js';
+import {Chip, Command, Example, Name, Nothing, Pager, Table, Top, Unread, exactly, parameter, searching, url, when} from './parts.js';
 import {html} from './preact.js';
-import {now, state, toLock} from './state.js';
+import {extraProblem, now, state, toLock} from './state.js';
 import {command, count, many, option, quote, shown, signalOf, span, whole} from './text.js';
 
 const SHOWN_TROUBLED = 5;
@@ -15,7 +15,7 @@ const JobLink = ({name}) => html`<${Name} text=${name} href=${'#/job/' + encodeU
 const style = word => ['overdue', 'failed', 'abandoned', 'missed'].includes(word) ? 'bad' : undefined;
 
 const isMuted = job => job.muted_until_millis != null;
-const alarm = job => isMuted(job) ? 'dim' : style(job.state);
+const alarm = job => isMuted(job) ? 'dim' : style(job.state) ?? (job.warnings?.length ? 'wait' : undefined);
 
 const length = run => run.state === 'running' ? Math.max(0, now() - run.started_millis) : (run.duration_seconds ?? 0) * 1000;
 const took = run => run.state === 'running' ? whole(length(run)) : run.duration_seconds == null ? '' : span(length(run));
@@ -29,17 +29,23 @@ const meaning = ({exit_status: status}) => signalOf(status) ? `Status ${status} 
 /** If the last run of a failed job is not such a run, a later start has failed. */
 const isUnsuccessful = run => run.attempts > 0 && run.state !== 'succeeded';
 
-function condition({state: word, last_run: run, overdue_since_millis: since}) {
+function condition({state: word, last_run: run, overdue_since_millis: since, warnings, missed_runs: missed}) {
   if (word === 'overdue') return run.state === 'running' ? 'overdue, still running' : `overdue for ${whole(now() - since)}`;
   if (word === 'failed' && run.state === 'running') return 'failed, running again';
   if (word === 'failed') return isUnsuccessful(run) ? `failed, ${many(run.attempts, 'attempt')}` : 'failed to start';
+  if (warnings?.length) return `${word}, with a warning`;
+  if (word === 'running' && run.state === 'failed') return 'about to retry';
+  if (word === 'ok' && missed > 0) return 'ok, with missed runs';
   return word === 'running' && run.attempts > 1 ? `running, attempt ${count(run.attempts)}` : word;
 }
 
 /** A row for a whole reason. It spans the first two columns, which every width shows, and reaches across the others. */
 const ReasonRow = ({text}) => text && html`<tr class="cause"><td colspan="2"><div>${shown(text)}</div></td></tr>`;
 
-const lastReason = ({last_run: run, failure}) => isUnsuccessful(run) ? [meaning(run), run.reason].filter(Boolean).join(' ') : failure;
+const lastFailure = run => [run.host && `On ${run.host}:`, meaning(run), run.reason || (!meaning(run) && outcome(run))].filter(Boolean).join(' ');
+
+const lastReason = ({last_run: run, failure, warnings = []}) =>
+  [isUnsuccessful(run) && run.state !== 'running' ? lastFailure(run) : failure ?? run.reason, ...warnings].filter(Boolean).join('; ');
 
 const lastSuccess = job => job.last_success_millis == null ? 'never' : when(job.last_success_millis);
 
@@ -69,7 +75,7 @@ const Legend = () => html`<p class="legend">${Object.entries(BARS).map(([name, w
 
 // ---------- All jobs
 
-const JobRow = ({job}) => html`<tr data-row>
+const JobRow = ({job}) => html`<tr data-row class=${job.gone && 'gone'}>
   <td><${JobLink} name=${job.name} /><div class="under"><${Bars} runs=${job.runs} /></div></td>
   <td class=${alarm(job)} title=${job.failure}>${isMuted(job) ? 'muted' : condition(job)}<div class="under one">${due(job)}</div></td>
   <td class="w1 gauge"><${Bars} runs=${job.runs} /></td><td class="num w2">${took(job.last_run)}</td>
@@ -86,22 +92,22 @@ function Filters({data}) {
 }
 
 const Unwatched = ({n}) => n > 0 && html`<p class="sub">
-  ${`The Overview and the alerts leave out ${many(n, 'failed job')}, because they cover only jobs with a watched schedule.`}</p>`;
+  ${`The Overview and the alerts leave out ${many(n, 'failed job')}, whose schedule is not watched.`}</p>`;
 
 const Incomplete = () => !state.data.complete && html`<span class="wait">Too many runs to read them all.</span>`;
 
 export const jobs = {
   tab: 'Jobs',
-  path: ({p}) => 'job-states?' + p,
+  path: ({p}) => 'job-states?' + searching(p, 'search'),
   list: 'jobs',
   key: 'name',
   command: () => 'claviger once check' + url(),
   content() {
     const {data, route} = state;
-    const top = html`<${Top} title="Jobs" label="First characters of the name" end=${html`<${Incomplete} />`}><${Filters} data=${data} /><//>
+    const top = html`<${Top} title="Jobs" label="Search name" end=${html`<${Incomplete} />`}><${Filters} data=${data} /><//>
       <${Unwatched} n=${data.failed_unwatched} />`;
     if (!data.jobs.length) {
-      return html`${top}${route.p.size ? html`<${Nothing} what="job" where="Only the beginning of the name is searched." />`
+      return html`${top}${route.p.size ? html`<${Nothing} what="job" where="Names are searched." />`
         : html`<div class="center"><h1>No run-once job has run</h1>
             <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
             <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
@@ -137,12 +143,15 @@ function Facts({job}) {
   return html`<dl class="facts">${facts.map(([term, value]) => value && html`<dt>${term}</dt><dd class="one">${value}</dd>`)}</dl>`;
 }
 
+const sentence = text => html`${' '}${shown(text[0].toUpperCase() + text.slice(1).replace(/\.$/, ''))}.`;
+
 function StatusLine({job}) {
   const {failure, idle_starts: idle} = job;
   return html`<p class="why"><span class=${alarm(job)}>This job ${job.state === 'failed' ? 'has' : 'is'} ${condition(job)}.</span>
     ${isMuted(job) && ' It is muted, so it raises no alert.'}
-    ${failure && html`${' '}${shown(failure[0].toUpperCase() + failure.slice(1).replace(/\.$/, ''))}.`}
-    ${failure && isUnsuccessful(job.last_run) && ' ' + meaning(job.last_run)}
+    ${failure && sentence(failure)}${failure && isUnsuccessful(job.last_run) && ' ' + meaning(job.last_run)}
+    ${job.missed && sentence(job.missed)}
+    ${job.warnings?.map(warning => html`${' '}Warning: ${shown(warning.replace(/\.$/, ''))}.`)}
     ${idle && html`${' '}${many(idle.count, 'start')} did nothing, the last ${when(idle.last_millis)} on ${shown(idle.host)}.
       ${' '}Does its scheduler have another schedule or zone?`}</p>`;
 }
@@ -191,7 +200,8 @@ export const job = {
     const top = html`<a class="crumb" href="#/jobs">Jobs</a><div class="top"><h1 class="name">${shown(name)}</h1><${Incomplete} /></div>`;
     if (!found) return html`${top}<p class="why">No run is recorded under this name.</p>`;
     return html`${top}<${StatusLine} job=${found} />
-      <div class="split"><div class="rows"><${FailedAttempts} attempts=${state.extra.answer?.attempts} />
+      <div class="split"><div class="rows">
+        ${extraProblem() ? html`<${Unread} what="failed attempts" />` : html`<${FailedAttempts} attempts=${state.extra.answer?.attempts} />`}
         <${Table} columns=${[[''], ['w1', '24%'], ['', 128], ['w1', '18%'], ['w1', 88], ['', 88]]}
           head=${[['', 'Started'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['num', 'Duration']]}>
         <tbody>${found.runs.map(run => html`<${RunRow} run=${run} />`)}</tbody><//></div>
@@ -203,17 +213,19 @@ export const job = {
 // ---------- In the overview
 
 const TroubledRow = ({job}) => html`<tr data-row>
-  <td><${JobLink} name=${job.name} /></td><td class="bad">${condition(job)}</td><td class="dim w1">${due(job)}</td></tr>
+  <td><${JobLink} name=${job.name} /></td><td class=${alarm(job)}>${condition(job)}</td><td class="dim w1">${due(job)}</td></tr>
   <${ReasonRow} text=${lastReason(job)} />`;
 
 export function TroubledJobs() {
   const {answer: response} = state.extra;
+  if (extraProblem()) return html`<section class="troubled"><${Unread} what="jobs" /></section>`;
   if (!response?.jobs.length) return null;
-  const {overdue, failed} = response;
-  const hidden = overdue + failed - SHOWN_TROUBLED;
-  const title = [overdue && many(overdue, 'job is', 'jobs are') + ' overdue', failed && many(failed, 'job has', 'jobs have') + ' failed'];
+  const {overdue, failed, warned = 0} = response;
+  const hidden = overdue + failed + warned - SHOWN_TROUBLED;
+  const title = [overdue && many(overdue, 'job is', 'jobs are') + ' overdue', failed && many(failed, 'job has', 'jobs have') + ' failed',
+    warned && many(warned, 'job has', 'jobs have') + ' a warning'];
   return html`<section class="troubled rows"><h1 class="lead">${title.filter(Boolean).join(', and ')}</h1>
-    <p class="sub">This counts only jobs with a watched schedule. <a href="#/jobs">Jobs</a> lists the others too.</p>
+    <p class="sub">This counts the jobs that <code>claviger once check</code> covers. <a href="#/jobs">Jobs</a> lists all.</p>
     <${Table} columns=${[[''], ['', 176], ['w1', 176]]} head=${[['', 'Job'], ['', 'State'], ['w1', 'Due']]}>
       <tbody>${response.jobs.slice(0, SHOWN_TROUBLED).map(each => html`<${TroubledRow} key=${each.name} job=${each} />`)}</tbody><//>
     ${hidden > 0 && html`<a class="more" href="#/jobs">${many(hidden, 'more job')}</a>`}</section>`;

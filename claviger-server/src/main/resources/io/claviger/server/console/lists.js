@@ -1,6 +1,6 @@
 // The lists: locks, sessions, records and events. The server searches, sorts and pages.
 import {Chip, Example, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, SESSION_PER_REQUEST, Table, Top, Who,
-  limitUsage, parameter, unlessReadsAll, url} from './parts.js';
+  limitUsage, parameter, searching, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
 import {clock, command, count, details, many, person, plain, shown, size, stamp, whole} from './text.js';
@@ -16,6 +16,7 @@ const left = seconds => seconds == null ? '' : whole(seconds * 1000 - lasting(0)
 const FILTERS = [['', 'All', 'total'], ['waited', 'With waiters', 'waited'], ['long', 'Held over 5 min', 'long_held'],
   ['semaphores', 'Semaphores', 'semaphores']];
 const FIRST_ORDER = 'waiters';
+const GONE = 'released, or no longer on this page';
 
 function Order({by, label}) {
   const sorted = (parameter('sort') || FIRST_ORDER) === by;
@@ -25,6 +26,10 @@ const order = (by, label, kind = '') => [kind, html`<${Order} by=${by} label=${l
   (parameter('sort') || FIRST_ORDER) !== by ? undefined : by === FIRST_ORDER ? 'descending' : 'ascending'];
 
 function LockRow({lock}) {
+  if (lock.gone) {
+    return html`<tr data-row><td><${Lock} name=${lock.name} /><div class="under">${GONE}</div></td>
+      <td class="dim w1" colspan="3">${GONE}</td><td /><td class="w2" /></tr>`;
+  }
   const [holder] = lock.holders;
   const limit = limitUsage(lock);
   const others = lock.capacity > 1 && holder && !limit ? lock.capacity - lock.available - holder.permits : 0;
@@ -43,7 +48,7 @@ function LockRow({lock}) {
 
 export const locks = {
   tab: 'Locks',
-  path: ({p}) => 'locks?' + p,
+  path: ({p}) => 'locks?' + searching(p),
   list: 'locks',
   key: 'name',
   command() {
@@ -76,7 +81,7 @@ const Names = ({names, total}) => html`${names.slice(0, SHOWN_NAMES).map(name =>
 function SessionRow({session}) {
   const {client, holds, waits_for: waits} = session;
   const under = (word, names) => names.slice(0, 2).map(name => html`<div class="under one">${word} ${shown(name)}</div>`);
-  return html`<tr data-row=${session.claims > 0 || undefined}>
+  return html`<tr data-row=${session.claims > 0 || undefined} class=${session.gone && 'gone'}>
     <td title=${client.label}><${Who} client=${client} />${under('holds', holds)}${under('waits for', waits)}</td>
     <td class="w1 dim">${person(client)}</td>
     <td class="w1"><${Names} names=${holds} total=${session.claims - waits.length} /></td>
@@ -97,7 +102,7 @@ function SessionCounts({data: {total, clients, recent_writes: writes}}) {
 export const sessions = {
   tab: 'Sessions',
   denial: unlessReadsAll('the sessions'),
-  path: ({p}) => 'sessions?' + p,
+  path: ({p}) => 'sessions?' + searching(p),
   list: 'sessions',
   key: 'id',
   command: () => 'claviger sessions' + url(),
@@ -139,7 +144,7 @@ export const records = {
     }
     return html`${top}<${Table} columns=${[[''], ['', 96], ['w1', 176], ['w1', 112]]}
         head=${[['', 'Key'], ['num', 'Size'], ['num w1', 'Version'], ['num w1', 'Ends in']]}>
-      <tbody>${data.records.map(record => html`<tr key=${record.key}><td><${Name} text=${record.key} /></td>
+      <tbody>${data.records.map(record => html`<tr key=${record.key} class=${record.gone && 'gone'}><td><${Name} text=${record.key} /></td>
         <td class="num">${size(record.bytes)}</td><td class="num dim w1">${record.version}</td>
         <td class="num w1">${left(record.ends_in_seconds)}</td></tr>`)}</tbody><//>
       <${Onward} first=${parameter('after')} firstLabel="First page" next=${data.more && {after: data.records.at(-1).key}} nextLabel="Next" />`;
@@ -174,7 +179,7 @@ function Pause() {
 export const events = {
   tab: 'Events',
   denial: unlessReadsSome('events'),
-  path: ({p}) => 'events?' + p,
+  path: ({p}) => 'events?' + searching(p),
   list: 'events',
   key: 'number',
   command: () => command('claviger history' + url(), parameter('lock')),

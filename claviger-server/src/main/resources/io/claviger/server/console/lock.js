@@ -57,7 +57,8 @@ const canStop = claim => state.data.may_unlock && !claim.parked && !claim.kept &
 function Client({claim, hasLimits}) {
   const {client} = claim;
   return html`<td title=${client.label}><span class="line">
-      ${hasLimits && html`<span class="dim">${`limit ${count(claim.limit)}: `}</span>`}<${Who} client=${client} /></span></td>
+      ${hasLimits && html`<span class="dim">${`limit ${count(claim.limit)}: `}</span>`}<${Who} client=${client} /></span>
+      <div class="under">${shown([client.host, person(client)].filter(Boolean).join(', '))}</div></td>
     <td class="dim w1">${isDetached(claim) ? 'no process' : person(client)}</td>`;
 }
 
@@ -99,8 +100,10 @@ function Queue({lock}) {
 }
 
 function Past({name, events, holders}) {
+  // The time of a grant is known only to a second, but that of a lock cannot precede the end of the one before.
+  const earliest = state.data.lock?.capacity === 1 ? events.find(event => event.held_seconds != null)?.time_millis ?? 0 : 0;
   const granted = holders.filter(claim => !claim.parked)
-    .map(claim => ({number: claim.token, time_millis: began(claim), title: 'Granted', client: claim.client}));
+    .map(claim => ({number: claim.token, time_millis: Math.max(earliest, began(claim)), title: 'Granted', client: claim.client}));
   const all = [...granted.slice(-SHOWN_GRANTS).reverse(), ...events];
   return html`<section><h2>History</h2>
     <ul class="log">${all.map(event => html`<li key=${event.number}>
@@ -124,6 +127,8 @@ export const lock = {
       <div class="top"><h1 class="name">${shown(name)}</h1>
         ${stop && html`<button class="btn danger end" onclick=${() => askToStop(lock.holders[0])}>Force release…</button>`}</div>
       <p class="why">${lock ? shown(why(state.data)) : 'This lock is free. No client holds it or waits for it.'}</p>
+      ${lock?.holders.length > 0 && !state.data.may_unlock
+        && html`<p class="sub">To force a release, an identity needs the role admin for this lock.</p>`}
       ${lock ? html`<div class="split"><div>${lock.holders.length > 0 && html`<${Holders} lock=${lock} />`}
           ${lock.waiting > 0 && html`<${Queue} lock=${lock} />`}</div><aside><${Past} name=${name} events=${events} holders=${lock.holders} /></aside></div>`
         : html`<div class="narrow"><${Past} name=${name} events=${events} holders=${[]} /></div>`}`;
@@ -180,7 +185,9 @@ async function stop({name, claim, atOnce}) {
 export function Release() {
   const box = useRef();
   useEffect(() => box.current.showModal(), []);
-  const {claim, name, problem, busy, atOnce} = state.dialog;
+  const {name, problem, busy, atOnce} = state.dialog;
+  const current = state.data.lock?.holders.find(holder => holder.token === state.dialog.claim.token);
+  const claim = current ?? state.dialog.claim;
   const {client} = claim;
   const detached = isDetached(claim);
   const choose = event => {
@@ -190,8 +197,9 @@ export function Release() {
   const process = client.user ? `User ${client.user}, pid ${client.pid}, has held ` : 'It has held ';
   return html`<dialog ref=${box} aria-labelledby="ask" oncancel=${event => { event.preventDefault(); close(); }}>
     <h1 id="ask">${detached ? 'Revoke the lock of' : 'Stop'} ${shown(plain(client))}?</h1>
-    <p>${shown(process)}<span class="name">${shown(name)}</span> for ${whole(lasting(claim.seconds))}.</p>
-    <ol>${consequences(state.dialog).map(text => html`<li>${shown(text)}</li>`)}</ol>
+    ${current ? html`<p>${shown(process)}<span class="name">${shown(name)}</span> for ${whole(lasting(claim.seconds))}.</p>`
+      : html`<p>It has just stopped holding <span class="name">${shown(name)}</span>.</p>`}
+    <ol>${consequences({...state.dialog, claim}).map(text => html`<li>${shown(text)}</li>`)}</ol>
     ${detached && !claim.revoked && html`<label><input type="checkbox" checked=${atOnce} onchange=${choose} />
       The pipeline has ended: free the lock at once</label>`}
     <${Command} text=${command(`claviger unlock${url()}${atOnce ? ' --now' : ''} --token ${claim.token}`, name)} />

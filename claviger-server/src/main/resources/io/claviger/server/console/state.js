@@ -9,7 +9,7 @@ const POINTER_REST = 5_000;      // after this time, a resting pointer does not 
 export const state = {
   route: null,                   // the name of the view, its argument and its parameters
   data: null,                    // the newest answer for this view, and only for it
-  extra: {},                     // the view's second request: its answer, and when it is repeated
+  extra: {},                     // the view's second request: its answer or its failure, and when it is repeated
   stale: false,                  // whether the data is for another search
   problem: '',                   // why the server refused the request
   lost: null,                    // since when there is no answer, and when the next try is
@@ -31,13 +31,15 @@ export const state = {
 let views = {};
 let render = () => {};
 let clockAhead = 0;              // the server's clock minus that of the browser
+let answered = 0;                // when the data came, by the browser's clock
+let wasHidden = false;           // whether the page has been hidden since
 let timer = 0;
 let moved = 0;                   // when the pointer or a key was last used
 
 export const update = () => render();
 
-/** The server's clock. It stands still while there is no answer. */
-export const now = () => (state.lost ? state.lost.since : Date.now()) + clockAhead;
+/** The server's clock. While no answers come, it shows the time of the data. */
+export const now = () => (state.data && (state.lost || wasHidden) ? answered : state.lost?.since ?? Date.now()) + clockAhead;
 /** The moment at which something was this many seconds old. */
 export const ago = seconds => state.data.time_millis - seconds * 1000;
 /** When a grant began. The server counts whole seconds, so the earliest moment that it told is the best. */
@@ -62,7 +64,7 @@ function read() {
   } catch {
     // A broken link: there is no such lock.
   }
-  return {view: views[name] ? name : 'overview', argument, p: new URLSearchParams(parameters)};
+  return {view: Object.hasOwn(views, name) ? name : 'overview', argument, p: new URLSearchParams(parameters)};
 }
 
 /** The address of this view with some parameters changed. The pages begin again, unless one of them is named. */
@@ -92,7 +94,18 @@ export function search(text) {
 const PASSWORD = 'password ' + location.pathname;
 const SIGNED_OUT = false;
 const tabs = new BroadcastChannel(PASSWORD);
-const known = () => sessionStorage.getItem(PASSWORD);
+
+// A tab that has left the page misses the broadcast. So each password is valid only until the next sign-out in any tab.
+const LAST_SIGN_OUT = 'sign-out ' + location.pathname;
+const lastSignOut = () => String(localStorage.getItem(LAST_SIGN_OUT));
+
+function known() {
+  if (sessionStorage.getItem(LAST_SIGN_OUT) !== lastSignOut()) sessionStorage.removeItem(PASSWORD);
+  return sessionStorage.getItem(PASSWORD);
+}
+
+// The browser may restore a page with its data.
+addEventListener('pageshow', ({persisted}) => persisted && sessionStorage.getItem(PASSWORD) !== known() && forget());
 
 tabs.onmessage = ({data: told}) => {
   if (told === null) {
@@ -106,6 +119,7 @@ tabs.onmessage = ({data: told}) => {
 
 export function signIn(password) {
   sessionStorage.setItem(PASSWORD, password);
+  sessionStorage.setItem(LAST_SIGN_OUT, lastSignOut());
   load();
 }
 
@@ -113,6 +127,7 @@ export function signIn(password) {
 export const hasPassword = () => known() !== null;
 
 export function signOut() {
+  localStorage.setItem(LAST_SIGN_OUT, Date.now());
   tabs.postMessage(SIGNED_OUT);
   forget();
 }
@@ -193,13 +208,17 @@ async function fetchExtra(path, extra) {
   extra.next = Infinity;
   let isDenied = false;
   try {
-    extra.answer = await ask(path);
+    Object.assign(extra, {answer: await ask(path), problem: ''});
   } catch (failure) {
     isDenied = failure.status === 403;
+    extra.problem = failure.status ? failure.message : 'no response';
   }
   if (!isDenied) extra.next = performance.now() + 2 * pauseAfter(begun);
   if (first) update();
 }
+
+/** Why the second request has failed, so that its last answer is outdated. The banner already explains a lost connection. */
+export const extraProblem = () => !state.lost && state.extra.problem;
 
 /** Asks for the caller's roles, and then for the data of a view. */
 async function fetchView(asked) {
@@ -247,7 +266,8 @@ export async function load() {
 
 function accept(answer, server) {
   clockAhead = answer.time_millis - Date.now();
-  const first = !state.data || state.stale || state.lost || state.signIn;
+  const first = !state.data || state.stale || state.lost || state.signIn || wasHidden;
+  [answered, wasHidden] = [Date.now(), document.hidden];
   if (state.signIn) tabs.postMessage(known());
   Object.assign(state, {server, lost: null, outage: null, problem: '', signIn: '', unseen: 0});
   if (answer.rates) state.rates = [...state.rates, ...answer.rates].slice(-SECONDS);
@@ -280,12 +300,12 @@ function failed({status, message, nodes}) {
 const isStill = () => state.data && !state.stale && (state.paused
   || Date.now() - moved < POINTER_REST && !!document.querySelector('tbody:hover, tbody:focus-within'));
 
-/** The new facts in the old rows. New rows wait until the pointer has left. */
+/** The new facts in the old rows. New rows wait until the pointer has left, and those that have gone are marked. */
 function steady(old, fresh) {
   const {list, key} = views[state.route.view];
   if (!list) return fresh;
   const byKey = new Map(fresh[list].map(row => [row[key], row]));
-  const kept = old[list].map(row => byKey.get(row[key]) ?? row);
+  const kept = old[list].map(row => byKey.get(row[key]) ?? {...row, gone: true});
   const shown = new Set(kept.map(row => row[key]));
   state.unseen = fresh[list].filter(row => !shown.has(row[key])).length;
   return {...fresh, [list]: kept};
@@ -308,7 +328,11 @@ export function start(all, draw) {
     scrollTo(0, 0);
     open();
   });
-  document.addEventListener('visibilitychange', () => document.hidden ? clearTimeout(timer) : load());
+  document.addEventListener('visibilitychange', () => {
+    if (!document.hidden) return load();
+    clearTimeout(timer);
+    wasHidden = true;
+  });
   open();
   update();
   // All numbers change together, once a second.

@@ -153,12 +153,13 @@ class AccessRulesTest {
     }
 
     @Test
-    void utf16IsReadAndOtherEncodingsAreRefused() throws Exception {
-        for (byte[] content : List.of(("\uFEFF" + CLEAN).getBytes(UTF_16LE), ("\uFEFF" + CLEAN).getBytes(UTF_16BE))) {
-            assertThat(meaning(AccessRules.parse(FILE, content, true))).isEqualTo(meaning(parse(CLEAN)));
-        }
+    void otherEncodingsAreRefused() {
         byte[] latin = "a: {allow: {büro: lock}}".getBytes(StandardCharsets.ISO_8859_1);
-        assertThatThrownBy(() -> AccessRules.parse(FILE, latin, true)).hasMessageContaining("is not UTF-8");
+        for (byte[] content :
+                List.of(latin, ("\uFEFF" + CLEAN).getBytes(UTF_16LE), ("\uFEFF" + CLEAN).getBytes(UTF_16BE))) {
+            assertThatThrownBy(() -> AccessRules.parse(FILE, content, true))
+                    .hasMessageContaining("is not UTF-8. Save it");
+        }
     }
 
     @ParameterizedTest

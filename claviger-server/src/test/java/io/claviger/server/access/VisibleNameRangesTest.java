@@ -4,7 +4,7 @@ import static io.claviger.fixtures.server.Identities.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.KeyFilter;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -10,8 +10,8 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.internal.CandidateActorNames;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.CandidateActorNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.metrics.JobGaugeSelector;
 import io.claviger.metrics.JobMetric;
 import io.claviger.server.access.Caller;
@@ -130,7 +130,8 @@ class JobListingsTest {
     }
 
     private JobStatusQueries.Listing page(int number) {
-        return (JobStatusQueries.Listing) states.page("", JobFilter.ALL, number).join();
+        return (JobStatusQueries.Listing)
+                states.page("", "", JobFilter.ALL, number).join();
     }
 
     private JobStatusQueries.Listing one(String name) {
@@ -181,18 +182,18 @@ class JobListingsTest {
         put(JobAndPoolNames.onceRecord("keyed", "7"), run("failed", 1, now));
 
         JobStatusQueries.Listing third =
-                (JobStatusQueries.Listing) states.page("", JobFilter.OK, 3).join();
+                (JobStatusQueries.Listing) states.page("", "", JobFilter.OK, 3).join();
         assertThat(third.jobs())
                 .map(JobStatusQueries.Job::name)
                 .isEqualTo(IntStream.range(0, 50)
                         .mapToObj(i -> "job" + (301 + 2 * i))
                         .toList());
         assertThat(List.of(third.found(), third.failed(), third.failedUnwatched(), third.muted()))
-                .containsExactly(150, 150, 1, 1);
+                .containsExactly(150, 150, 0, 1);
         assertThat(((JobStatusQueries.Listing) states.troubled().join()).failed())
-                .isEqualTo(149);
+                .isEqualTo(150);
         assertThat(((JobStatusQueries.Listing)
-                                states.page("job10", JobFilter.FAILED, 1).join())
+                                states.page("job10", "", JobFilter.FAILED, 1).join())
                         .jobs())
                 .map(JobStatusQueries.Job::name)
                 .containsExactly("job102", "job104", "job106", "job108");
@@ -320,12 +321,13 @@ class JobListingsTest {
         failed.addAll(others);
         JobStatusQueries inMoreMemory =
                 new JobStatusQueries(new RecordScanScheduler(this::query, 80 << 10), Caller.UNRESTRICTED);
-        inMoreMemory.page("", JobFilter.ALL, 1).join();
+        inMoreMemory.page("", "", JobFilter.ALL, 1).join();
         int ofOneScan = queries - AdminConsoleService.PAGE_SIZE;
         for (int page : List.of(1, 10, 21, 40)) {
             queries = 0;
-            assertThat(((JobStatusQueries.Listing)
-                                    inMoreMemory.page("", JobFilter.ALL, page).join())
+            assertThat(((JobStatusQueries.Listing) inMoreMemory
+                                    .page("", "", JobFilter.ALL, page)
+                                    .join())
                             .jobs())
                     .map(JobStatusQueries.Job::name)
                     .isEqualTo(failed.subList(

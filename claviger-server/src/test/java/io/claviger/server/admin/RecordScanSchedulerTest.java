@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -86,7 +87,25 @@ class RecordScanSchedulerTest {
                 .map(CompletableFuture::join)
                 .isEqualTo(IntStream.rangeClosed(1, 16).boxed().toList());
         assertThat(ofTeam.join()).isEqualTo(1);
-        assertThat(readers).containsExactlyInAnyOrder("/", "alpha/");
+        assertThat(readers).containsExactlyInAnyOrder("/", "/", "alpha/");
+    }
+
+    @Test
+    void O27_aRequestNeverGetsWhatAPassHasReadBeforeIt() {
+        AtomicInteger written = new AtomicInteger();
+        CompletableFuture<Void> hasRead = new CompletableFuture<>();
+        RecordScanScheduler.Scan scan = records -> {
+            int read = written.get();
+            hasRead.complete(null);
+            lastRecord.join();
+            return page -> read;
+        };
+        CompletableFuture<Object> first = scans.submit(Caller.UNRESTRICTED, scan, 1);
+        hasRead.join();
+        written.set(1);
+        CompletableFuture<Object> second = scans.submit(Caller.UNRESTRICTED, scan, 1);
+        lastRecord.complete(null);
+        assertThat(List.of(first.join(), second.join())).containsExactly(0, 1);
     }
 
     @Test

@@ -57,7 +57,8 @@ class NodeSurveyE2eTest {
         volatile Consumer<String> follows = leader -> {};
 
         Node(Path folder, String name) throws IOException {
-            ClusterConfig config = new ClusterConfig(name, members, Optional.empty(), Duration.ofSeconds(5));
+            ClusterConfig config =
+                    new ClusterConfig(name, members, Optional.empty()).withElectionTimeout(Duration.ofSeconds(5));
             server = new ClusterNode(
                     config,
                     folder.resolve(name),

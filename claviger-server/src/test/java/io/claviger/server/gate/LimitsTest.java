@@ -19,7 +19,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.fixtures.server.TestConnection;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.nio.file.Path;

@@ -21,7 +21,7 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.RecordWriteGuard;
 import io.claviger.fixtures.server.TestConnection;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;

@@ -16,7 +16,7 @@ import io.claviger.engine.RecordWriteGuard;
 import io.claviger.fixtures.RawSocket;
 import io.claviger.fixtures.server.TestConnection;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.wire.Request;

@@ -15,7 +15,6 @@ import io.claviger.wire.HistoryEvent.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -196,25 +195,5 @@ class LockEventHistoryTest {
         history.addPeerEvent(other);
         history.addPeerEvent(own);
         assertThat(all()).containsExactlyInAnyOrder(own, other);
-    }
-
-    @Test
-    void theFileIsPrivate_andIsWrittenAnewWithItsModeWhenItHasGrown(@TempDir Path folder) throws IOException {
-        HistoryFile file = new HistoryFile(folder, history);
-        history.ended(grant("kept", LONG, Cause.RELEASED));
-        HistoryEvent old = new HistoryEvent(1, 1, Kind.LOST, "old", "c".repeat(1_000), 1, 1, 0, "d".repeat(1_000));
-        Path path = folder.resolve("history.jsonl");
-        file.append(List.of(old));
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
-                .isEqualTo("rw-------");
-        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-r-----"));
-        for (int i = 0; i < 3; i++) {
-            file.append(java.util.Collections.nCopies(1_000, old));
-        }
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
-                .isEqualTo("rw-r-----");
-        assertThat(Files.readString(folder.resolve("history.jsonl")))
-                .contains("kept")
-                .hasSizeLessThan(2_300_000);
     }
 }

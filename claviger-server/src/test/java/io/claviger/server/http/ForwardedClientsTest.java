@@ -38,7 +38,7 @@ class ForwardedClientsTest {
     @ParameterizedTest
     @CsvSource({"'', 127.0.0.1", "10.0.0.0/8, 127.0.0.1", "localhost, 192.0.2.7"})
     void H8_theHistoryHasTheAddressThatATrustedProxyNames(String proxies, String shown) {
-        try (TestServer server = trusting(proxies, Security.builder())) {
+        try (TestServer server = trusting(proxies, Security.builder().insecure(true))) {
             ApiClient api = new ApiClient(
                     server.httpUri(),
                     FOR,
@@ -128,6 +128,21 @@ class ForwardedClientsTest {
                     .isEqualTo(403);
             assertThat(status(proxy, "GET /api/v1/locks", "Host: locks.example", client))
                     .isEqualTo(200);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"X-Forwarded-For: 192.0.2.1", "Forwarded: for=192.0.2.1"})
+    void H8_withoutAPasswordOnlyTheRoutesOfLdlmServeAProxy(String header) {
+        try (TestServer server = trusting("", Security.builder());
+                RawSocket proxy = new RawSocket(server.http())) {
+            assertThat(status(proxy, "GET /api/v1/identity", "Host: localhost")).isEqualTo(200);
+            assertThat(status(proxy, "GET /api/v1/identity", "Host: localhost", header))
+                    .isEqualTo(403);
+            assertThat(status(proxy, "GET /api/v1/records", "Host: localhost", header))
+                    .isEqualTo(403);
+            assertThat(status(proxy, "POST /session", "Host: localhost", header))
+                    .isEqualTo(201);
         }
     }
 }

@@ -12,7 +12,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.fixtures.server.Identities;
 import io.claviger.fixtures.server.TestConnection;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.server.admin.AdminConsoleService;
 import io.claviger.wire.Request;
 import java.net.http.HttpResponse;

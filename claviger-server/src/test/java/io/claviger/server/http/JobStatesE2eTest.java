@@ -9,7 +9,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Origin;
 import io.claviger.fixtures.server.TestConnection;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -91,7 +91,7 @@ class JobStatesE2eTest {
                         "claviger_jobs_omitted_troubled 0.0",
                         "claviger_lock_standbys 0.0")
                 .filteredOn(line -> line.startsWith("claviger_job_"))
-                .hasSize(6_000);
+                .hasSize(8_000);
         assertThat(column(jobs("troubled=true"), "state")).containsExactly("overdue", "failed");
         assertThat(column(jobs("page=21"), "name")).containsExactly("job997", "job998", "job999");
     }

@@ -10,6 +10,7 @@ import io.claviger.server.http.ApiClient.Reply;
 import io.claviger.server.http.route.HttpLimits;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -254,7 +255,7 @@ class LockApiE2eTest {
             ``                                       | 400 missing_field name
             {'name':null}                            | 400 missing_field name
             {'name':''}                              | 400 invalid_value name
-            {'name':'\\ud800'}                       | 400 invalid_value name
+            {'name':'\\ud800'}                       | 400 invalid_json
             {'name':7}                               | 400 wrong_type name
             {'name':'x','name':'y'}                  | 400 duplicate_field name
             {'name':'x','ttl':60}                    | 400 unknown_field ttl
@@ -297,6 +298,28 @@ class LockApiE2eTest {
         assertThat(api.put("requests/deploy-staging-5f1c9a07", "{'name':'deploy-staging'}")
                         .status())
                 .isEqualTo(200);
+    }
+
+    @Test
+    void H11_anIdInTheHeaderNamesTheSameRequestAsInThePath() {
+        String id = UUID.randomUUID().toString();
+        String[] header = {"Claviger-Request", id};
+        String body = "{'name':'hidden'}";
+        assertThat(api.put("requests/-", body).summary()).isEqualTo("400 invalid_id id");
+        assertThat(api.put("requests/-", body, "Claviger-Request", "short").summary())
+                .isEqualTo("400 invalid_id id");
+        assertThat(api.put(newRequest(), body, header).summary()).isEqualTo("400 invalid_id id");
+        assertThat(server.lock("hidden")).isEmpty();
+
+        assertThat(api.put("requests/-", body, header).status()).isEqualTo(200);
+        assertThat(api.get("requests/" + id).status()).isEqualTo(200);
+        Reply state = api.call("GET", "requests/-", "", header);
+        assertThat(state.status()).isEqualTo(200);
+        // All requests share this URL.
+        assertThat(state.header("Cache-Control")).contains("no-store");
+        assertThat(api.call("POST", "requests/-/renew", "", header).status()).isEqualTo(200);
+        assertThat(api.call("DELETE", "requests/-", "", header).status()).isEqualTo(204);
+        assertThat(server.lock("hidden")).isEmpty();
     }
 
     @Test

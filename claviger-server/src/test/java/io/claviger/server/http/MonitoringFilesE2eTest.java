@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the dashboard and the alert rules in {@code deploy/monitoring}, and the examples of {@code docs/monitoring.md}. */
 class MonitoringFilesE2eTest {
     private static final Path FOLDER = Path.of(System.getProperty("claviger.root", ".."), "deploy", "monitoring");
+    private static final Path RULES = FOLDER.resolve("../helm/files/prometheus-alerts.yaml");
     private static final Path MANUAL = FOLDER.resolve("../../docs/monitoring.md");
     private static final Pattern METRIC = Pattern.compile("\\b(claviger|jvm|process)_[a-z_]+");
 
@@ -64,14 +65,14 @@ class MonitoringFilesE2eTest {
                 assertThat(metrics(query)).as(query).isNotEmpty().isSubsetOf(exported);
             }
         }
-        String rules = Files.readString(FOLDER.resolve("prometheus-alerts.yaml"));
+        String rules = Files.readString(RULES);
         assertThat(metrics(rules)).isNotEmpty().isSubsetOf(exported);
         assertThat(metrics(Files.readString(MANUAL))).isNotEmpty().isSubsetOf(exported);
     }
 
     @Test
     void theReferenceListsExactlyTheExportedMetrics() throws IOException {
-        Set<String> listed = metrics(Files.readString(MANUAL.resolveSibling("reference/metrics.md")));
+        Set<String> listed = metrics(Files.readString(MANUAL));
         listed.removeAll(Set.of("jvm_", "process_"));
         assertThat(listed)
                 .containsExactlyInAnyOrderElementsOf(exported().stream()
@@ -111,7 +112,7 @@ class MonitoringFilesE2eTest {
     void prometheusAcceptsTheScrapeConfigurationOfTheManual(@TempDir Path files) throws Exception {
         Files.writeString(files.resolve("prometheus.yml"), scrapeConfiguration());
         Files.writeString(files.resolve("password"), "secret");
-        Files.copy(FOLDER.resolve("prometheus-alerts.yaml"), files.resolve("prometheus-alerts.yaml"));
+        Files.copy(RULES, files.resolve("prometheus-alerts.yaml"));
         assertPromtoolSucceeds(files, "check", "config", "prometheus.yml");
     }
 

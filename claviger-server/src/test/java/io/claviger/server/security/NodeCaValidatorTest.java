@@ -77,9 +77,9 @@ class NodeCaValidatorTest {
                     .contains("act as a node", "--node-ca");
             assertThat(NodeCaValidator.check(checked.build(), nodeCa)).isEmpty();
         }
-        assertThat(NodeCaValidator.check(
+        assertThatThrownBy(() -> NodeCaValidator.check(
                         trusting(nodes.authority()).password("secret").build(), nodeCa))
-                .isPresent();
+                .hasMessageContaining("could bypass the password");
         assertThat(NodeCaValidator.check(Security.none(), Optional.empty())).isEmpty();
     }
 

@@ -3,7 +3,7 @@ package io.claviger.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.internal.PasswordParser;
+import io.claviger.internal.text.PasswordParser;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -86,7 +86,8 @@ class PasswordTest {
                 .hasMessage("password file " + absent.resolveSibling("***")
                         + ": no such file. The name is hidden, because it may be the password itself");
         Path binary = Files.write(folder.resolve("b"), new byte[] {(byte) 0xff, 1});
-        assertThatThrownBy(() -> Password.read(binary)).hasMessageEndingWith("is not UTF-8");
+        assertThatThrownBy(() -> Password.read(binary))
+                .hasMessageEndingWith("is not UTF-8. Save it with that encoding");
         Path zero = Path.of("/dev/zero");
         assertThatThrownBy(() -> Password.read(zero)).hasMessageEndingWith("is not a regular file");
         Path large = Files.writeString(folder.resolve("l"), "x".repeat(PasswordParser.MAX_BYTES + 1));

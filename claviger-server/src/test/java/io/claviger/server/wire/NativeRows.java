@@ -18,7 +18,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.WatchSelection;
 import io.claviger.fixtures.server.TestConnection;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.server.gate.Commands;
 import io.claviger.server.gate.PermissionTable;
 import io.claviger.server.gate.PermissionTable.Allowed;
@@ -183,6 +183,7 @@ public final class NativeRows implements PermissionTable.Protocol {
         return List.of(
                 command("Revoke", ADMIN, Event.Revoked.class, s -> Commands.revoke(s.name())),
                 listing("ListLocks", LOCK_OR_READ, s -> new Request.ListLocks(1, s.name(), "", 10, 10)),
+                new Row("ListContendedLocks", LOCK_OR_READ, NativeRows::listsContendedLock),
                 question("ReadLock", LOCK_OR_READ, s -> new Request.ReadLock(1, s.name(), 10)),
                 question("ReadHistory", READ, s -> new Request.ReadHistory(1, s.name(), 0, 10)),
                 listing("ReadHistory, of all locks", READ, s -> new Request.ReadHistory(1, "", 0, 100)),
@@ -251,6 +252,15 @@ public final class NativeRows implements PermissionTable.Protocol {
             assertThat(response).isNotInstanceOf(Response.Denied.class);
             return response.toString().contains(scene.name());
         });
+    }
+
+    /** The waiter leaves again, because a refused request must not change the state. */
+    private static boolean listsContendedLock(Scene scene) {
+        OwnerKey waiter = Commands.key();
+        scene.owner().apply(Commands.acquire(scene.name(), waiter));
+        Response.Locks page = (Response.Locks) send(scene, new Request.ListContendedLocks(1, "", 100));
+        scene.owner().apply(new Command.Withdraw(Origin.NONE, waiter));
+        return page.locks().stream().anyMatch(lock -> lock.name().equals(scene.name()));
     }
 
     private static Response send(Scene scene, Request request) {

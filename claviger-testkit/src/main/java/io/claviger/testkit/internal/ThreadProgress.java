@@ -57,7 +57,7 @@ public final class ThreadProgress {
     /** Returns the thread in a wait that follows the given number of waits, or null if it has ended. */
     private @Nullable ThreadInfo awaitWait(long earlierWaits, long deadline) {
         while (thread.isAlive()) {
-            ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId(), Integer.MAX_VALUE);
+            ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId(), Integer.MAX_VALUE);
             boolean late = System.nanoTime() - deadline > 0;
             if (info != null && waitsForSocket(info)) {
                 return info;

@@ -51,7 +51,7 @@ public class IdempotentResults {
     }
 
     /** Leaves a receipt with neither. */
-    @Idempotent("bonus/{#p0}")
+    @Idempotent(value = "bonus/{#p0}", request = "null")
     @Transactional
     public void award(String key, List<String> ran) {
         ran.add("award");

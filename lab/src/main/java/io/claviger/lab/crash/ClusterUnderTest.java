@@ -1,6 +1,7 @@
 package io.claviger.lab.crash;
 
 import io.claviger.ClavigerException;
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.ldlm.LdlmClient;
@@ -246,7 +247,7 @@ final class ClusterUnderTest {
             return members.get(0);
         }
         return retrier.get("a leader of all nodes", () -> {
-            List<RemoteAdmin.Node> known = callAsAdmin(RemoteAdmin::nodes);
+            List<NodeDetails> known = callAsAdmin(RemoteAdmin::nodes);
             if (known.size() != members.size() || !members.stream().allMatch(node -> takesPart(node, known))) {
                 throw new IOException(known.toString());
             }
@@ -255,16 +256,16 @@ final class ClusterUnderTest {
     }
 
     /** Returns whether a node leads or follows, at its present address. */
-    static boolean takesPart(Node node, List<RemoteAdmin.Node> known) {
+    static boolean takesPart(Node node, List<NodeDetails> known) {
         return known.stream()
                 .filter(row -> row.name().equals(node.name()) && row.address().equals(node.address()))
                 .anyMatch(row -> row.state().startsWith("leads") || row.state().startsWith("follows"));
     }
 
-    private Node leader(List<RemoteAdmin.Node> known) throws IOException {
+    private Node leader(List<NodeDetails> known) throws IOException {
         List<String> leading = known.stream()
                 .filter(row -> row.state().startsWith("leads"))
-                .map(RemoteAdmin.Node::name)
+                .map(NodeDetails::name)
                 .toList();
         return members.stream()
                 .filter(node -> leading.equals(List.of(node.name())))

@@ -13,7 +13,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.stream.IntStream;
 
 /**
  * Injects faults into a durable server or a cluster while clients use it, and checks that it keeps the rules of {@code
@@ -22,7 +21,7 @@ import java.util.stream.IntStream;
 public final class CrashRun {
     private static final String USAGE = "CrashRun " + CrashRunSetup.USAGE
             + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [only=KIND] [checker=FILE]"
-            + " [releases=COMMIT=FILE:...] [format1=COMMIT=FILE]";
+            + " [release=COMMIT=FILE] [format1=COMMIT=FILE]";
 
     /** The better compiler and collector cost a short-lived process more than they save. */
     private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms64m -Xmx1g";
@@ -30,13 +29,11 @@ public final class CrashRun {
     /** The rounds with a fixed fault repeat after so many. */
     private static final int PERIOD = 50;
 
+    private static final int ROLLING_UPGRADE = 1;
     private static final int CANCELLED_DOWNLOADS = 2;
     private static final int LONG_FREEZE = 3;
     private static final int DEPOSED_LEADER = 4;
     private static final int FORMAT_UPGRADE = 5;
-
-    /** The first round of a run has this fault too. */
-    private static final List<Integer> ROLLING_UPGRADES = List.of(7, 12, 18, 24, 30);
 
     /** Among the other rounds of a cluster, this many interrupt snapshots in each pass through the faults. */
     private static final int SNAPSHOT_ROUNDS = 8;
@@ -57,9 +54,7 @@ public final class CrashRun {
 
     private final Optional<Path> checker;
 
-    /** The rolling upgrades use these releases in turn. */
-    private final List<Release> releases;
-
+    private final Optional<Release> lastRelease;
     private final Optional<Release> format1;
     private Optional<CrashTestCertificates> certificates = Optional.empty();
     private long clusters;
@@ -71,8 +66,8 @@ public final class CrashRun {
         rounds = CrashRunLimits.of(given);
         only = given.text("only", "");
         checker = CrashRunSetup.path(given, "checker");
-        releases = Release.parse(given.text("releases", ""));
-        format1 = Release.parse(given.text("format1", "")).stream().findFirst();
+        lastRelease = Release.parse(given.text("release", ""));
+        format1 = Release.parse(given.text("format1", ""));
         given.finish();
     }
 
@@ -188,16 +183,11 @@ public final class CrashRun {
 
     /** Returns the release that a round upgrades. */
     private Optional<Release> upgradedRelease(int round) {
-        if (isRollingUpgrade(round) && !releases.isEmpty()) {
-            long earlier =
-                    IntStream.range(1, round).filter(CrashRun::isRollingUpgrade).count();
-            return Optional.of(releases.get((int) (earlier % releases.size())));
-        }
-        return round % PERIOD == FORMAT_UPGRADE ? format1 : Optional.empty();
-    }
-
-    private static boolean isRollingUpgrade(int round) {
-        return round == 1 || ROLLING_UPGRADES.contains(round % PERIOD);
+        return switch (round % PERIOD) {
+            case ROLLING_UPGRADE -> lastRelease;
+            case FORMAT_UPGRADE -> format1;
+            default -> Optional.empty();
+        };
     }
 
     /** Starts a new server or cluster for a round, and its clients. Every second one has TLS. */

@@ -94,8 +94,7 @@ public final class DatabaseRun {
             Path folder = Path.of(given.text("folder"));
             CrashRunLimits rounds = CrashRunLimits.of(given);
             long pause = given.number("pause", SESSION_SECONDS, 0, MAX_PAUSE_SECONDS);
-            Optional<Release> release =
-                    Release.parse(given.text("release", "")).stream().findFirst();
+            Optional<Release> release = Release.parse(given.text("release", ""));
             String interpreter = given.text("python");
             given.finish();
             return () -> {

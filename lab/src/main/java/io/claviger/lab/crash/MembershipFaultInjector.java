@@ -1,5 +1,6 @@
 package io.claviger.lab.crash;
 
+import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import java.io.IOException;
@@ -98,7 +99,7 @@ final class MembershipFaultInjector {
             interruption = interruptLetIn(round, node, isKnown);
         }
         round.retrier().run(node + " as a member", () -> {
-            List<RemoteAdmin.Node> known = server.callAsAdmin(RemoteAdmin::nodes);
+            List<NodeDetails> known = server.callAsAdmin(RemoteAdmin::nodes);
             if (!ClusterUnderTest.takesPart(node, known)) {
                 round.burstRequests();
                 server.callAsAdmin(admin -> admin.letIn(node.name(), address(node, isKnown, known)));
@@ -108,7 +109,7 @@ final class MembershipFaultInjector {
     }
 
     /** Returns the address for {@code cluster add}, or none for {@code cluster replace} if the cluster knows the right one. */
-    private static String address(Node node, boolean isKnown, List<RemoteAdmin.Node> known) {
+    private static String address(Node node, boolean isKnown, List<NodeDetails> known) {
         return isKnown && known.stream().anyMatch(row -> row.address().equals(node.address())) ? "" : node.address();
     }
 

@@ -38,6 +38,9 @@ public final class MySqlRun {
     /** The time to live of the load's sessions, and the pause after a failover or a restore. */
     private static final int SESSION_SECONDS = 2;
 
+    /** The time to live of a session that outlasts a restart of the database. */
+    private static final int RESTART_SESSION_SECONDS = 10;
+
     /** The time to live of the client that is paused or killed. */
     private static final int VICTIM_SESSION_SECONDS = 1;
 
@@ -58,8 +61,8 @@ public final class MySqlRun {
     private record Fault(String kind, int weight, Injector injector) {}
 
     /**
-     * @param isUnsafe whether the administrator makes the mistakes that must lead to two holders
-     * @param shares whether the clients share their statements
+     * @param isUnsafe whether a trigger disables the pause, which must lead to two holders
+     * @param shares whether the clients have enough threads to share their statements
      */
     private record Settings(
             Path folder, String database, String only, boolean isUnsafe, boolean shares, Optional<Path> checker) {
@@ -135,8 +138,11 @@ public final class MySqlRun {
         System.out.println("the database is " + server().sql("SELECT VERSION()").get(0));
         List<String> statements = new ArrayList<>(List.of("CREATE DATABASE IF NOT EXISTS test", "USE test"));
         statements.addAll(MySqlSchema.statements());
-        statements.add("UPDATE claviger_control SET synchronous = "
-                + (settings.isUnsafe() || servers instanceof GaleraCluster));
+        if (settings.isUnsafe()) {
+            statements.add(
+                    "CREATE TRIGGER no_pause BEFORE UPDATE ON claviger_control FOR EACH ROW SET NEW.pause_seconds = 0");
+        }
+        statements.add("UPDATE claviger_control SET synchronous = " + (servers instanceof GaleraCluster));
         server().sql(statements.toArray(String[]::new));
         for (MySqlServer server : servers.writable()) {
             Retrier.PLAIN.run("the tables", () -> server.sql("SELECT id FROM test.claviger_control"));
@@ -148,8 +154,7 @@ public final class MySqlRun {
     }
 
     private String url(SqlRelay via, long sessionSeconds) {
-        return server().url(via.address()) + "&session-ttl=" + sessionSeconds + "s"
-                + (settings.shares() ? "&share-statements=true" : "");
+        return server().url(via.address()) + "&session-ttl=" + sessionSeconds + "s";
     }
 
     // ------------------------------------------------------------------------------------------ rounds
@@ -165,6 +170,7 @@ public final class MySqlRun {
             all.add(new Fault("failover", COSTLY, details -> failOver(pair, details)));
             all.add(new Fault("idle-failover", COSTLY, details -> failOverWhileIdle(pair, details)));
             all.add(new Fault("restore", COSTLY, this::restore));
+            all.add(new Fault("unflushed-crash", COSTLY, this::crashUnflushed));
         } else if (servers instanceof GaleraCluster cluster) {
             all.add(new Fault("node-cut-off", COSTLY, losingNode(cluster, cluster::cutOff, "was cut off")));
             all.add(new Fault("node-crash", COSTLY, losingNode(cluster, cluster::crash, "was killed")));
@@ -202,12 +208,12 @@ public final class MySqlRun {
         if (settings.shares()) {
             System.out.println("writes that several calls shared: " + relay.sharedWrites());
             if (relay.sharedWrites() == 0) {
-                load.violation("M10: the clients shared no write, so this run has not tested the option");
+                load.violation("M10: the clients shared no write, so this run has not tested that");
             }
         }
         System.out.println("rounds of each kind: " + counts);
         if (servers instanceof ReplicatedMySql) {
-            System.out.println("failovers and restores while the holder of a missing grant still acted: " + overlaps);
+            System.out.println("losses of writes while the holder of a missing grant still acted: " + overlaps);
         }
         return rounds.report(done, load.grants(), load.writes(), load.violations(), settings.options());
     }
@@ -317,16 +323,16 @@ public final class MySqlRun {
     // grants
 
     private String failOver(ReplicatedMySql pair, Random details) throws IOException, InterruptedException {
-        prepareLoss();
+        prepareLoss(SESSION_SECONDS);
         pair.makeLaggingReplica(100 + details.nextInt(300));
-        String outcome = loseGrants(details, () -> pair.failOver(relay));
+        String outcome = loseGrants(details, SESSION_SECONDS, () -> pair.failOver(relay));
         pair.restartFormerPrimary();
         return "kill -9 of the primary, and promotion of a lagging replica" + outcome;
     }
 
     /** The load is kept out meanwhile, because its first write would start the pause. */
     private String failOverWhileIdle(ReplicatedMySql pair, Random details) throws IOException, InterruptedException {
-        prepareLoss();
+        prepareLoss(SESSION_SECONDS);
         pair.makeLaggingReplica(100 + details.nextInt(300));
         relay.keepOut();
         load.expectLostWrites();
@@ -344,34 +350,49 @@ public final class MySqlRun {
 
     private String restore(Random details) throws IOException, InterruptedException {
         Path dump = settings.folder().resolve("dump.sql");
-        prepareLoss();
+        prepareLoss(SESSION_SECONDS);
         server().dump(dump);
         return "a restore of an older dump"
-                + loseGrants(details, () -> {
-                    relay.keepOut();
-                    server().awaitNoClients();
-                    server().restore(dump);
-                    if (!settings.isUnsafe()) {
-                        server().sql("USE test", MySqlSchema.pauseSql());
+                + loseGrants(details, SESSION_SECONDS, () -> {
+                    // No administrator starts the pause. In every other round, the clients even stay connected.
+                    if (counts.getOrDefault("restore", 0) % 2 == 1) {
+                        relay.keepOut();
+                        server().awaitNoClients();
                     }
+                    server().restore(dump);
                     relay.route(servers.writable());
                 });
     }
 
+    private String crashUnflushed(Random details) throws IOException, InterruptedException {
+        prepareLoss(RESTART_SESSION_SECONDS);
+        server().sql("SET GLOBAL innodb_flush_log_at_timeout = 2700, GLOBAL innodb_flush_log_at_trx_commit = 0");
+        String outcome = loseGrants(details, RESTART_SESSION_SECONDS, () -> {
+            relay.keepOut();
+            server().crash();
+            server().restart();
+            server().sql("SET GLOBAL innodb_flush_log_at_trx_commit = 0");
+            relay.route(servers.writable());
+        });
+        server().sql("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+        return "kill -9 of a database that does not flush each commit" + outcome;
+    }
+
     /** Checks the writes that may be lost next. Shortens the pause, which the long sessions of earlier rounds have raised. */
-    private void prepareLoss() throws IOException, InterruptedException {
+    private void prepareLoss(int sessionSeconds) throws IOException, InterruptedException {
         checkHistory();
-        server().sql("UPDATE test.claviger_control SET pause_seconds = " + SESSION_SECONDS);
+        server().sql("UPDATE test.claviger_control SET pause_seconds = " + sessionSeconds);
     }
 
     /**
      * Sets the database back, so that it lacks a grant for which another client waits. The holder cannot reach the database, and so
      * relies on its validity alone: otherwise it would learn of its loss at once. Returns the rest of the description.
      */
-    private String loseGrants(Random details, Retrier.Step dataLoss) throws IOException, InterruptedException {
+    private String loseGrants(Random details, int sessionSeconds, Retrier.Step dataLoss)
+            throws IOException, InterruptedException {
         String name = "missing-" + load.round();
         try (SqlRelay lonely = new SqlRelay(servers.writable());
-                LockClient holder = LockClient.connect(url(lonely, SESSION_SECONDS))) {
+                LockClient holder = LockClient.connect(url(lonely, sessionSeconds))) {
             Thread.sleep(details.nextInt(300));
             Lease missing = holder.lock(name).acquire();
             CompletableFuture<Lease> next = load.client().lock(name).acquireAsync();
@@ -390,7 +411,7 @@ public final class MySqlRun {
             boolean overlapped = missing.isValid();
             overlaps += overlapped ? 1 : 0;
             if (await("the grant of '" + name + "' (M3)", hadTwoHolders)) {
-                load.violation("M3: '" + name + "' had two holders: it was granted after a failover or a restore,"
+                load.violation("M3: '" + name + "' had two holders: it was granted after the database had lost writes,"
                         + " while its earlier holder had a valid lease");
             } else if (hasRow && overlapped) {
                 throw new IOException(

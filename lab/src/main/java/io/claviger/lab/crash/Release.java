@@ -4,18 +4,22 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A build of an earlier release, from which a round upgrades. */
 record Release(String commit, Path launcher) {
-    /** Reads {@code COMMIT=LAUNCHER}, or several of them with colons between. No distribution runs from a path with a colon. */
-    static List<Release> parse(String list) {
-        return Stream.of(list.split(":", -1))
-                .filter(text -> !text.isEmpty())
-                .map(Release::parseOne)
-                .toList();
+    /** Reads {@code COMMIT=LAUNCHER}; empty for an empty text. */
+    static Optional<Release> parse(String text) {
+        if (text.isEmpty()) {
+            return Optional.empty();
+        }
+        int equals = text.indexOf('=');
+        if (equals < 0) {
+            throw new IllegalArgumentException("expected COMMIT=LAUNCHER, not '" + text + "'");
+        }
+        return Optional.of(new Release(text.substring(0, equals), Path.of(text.substring(equals + 1))));
     }
 
     /** Returns a class path on which the release's jars come before this build. */
@@ -29,13 +33,5 @@ record Release(String commit, Path launcher) {
             }
             return jars + System.getProperty("java.class.path");
         }
-    }
-
-    private static Release parseOne(String text) {
-        int equals = text.indexOf('=');
-        if (equals < 0) {
-            throw new IllegalArgumentException("expected COMMIT=LAUNCHER, not '" + text + "'");
-        }
-        return new Release(text.substring(0, equals), Path.of(text.substring(equals + 1)));
     }
 }

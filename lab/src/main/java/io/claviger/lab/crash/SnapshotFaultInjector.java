@@ -257,7 +257,7 @@ final class SnapshotFaultInjector {
                         REACH_MILLIS,
                         () -> round
                                 .retrier()
-                                .get("the list of nodes", () -> round.server().callAsAdmin(RemoteAdmin::nodeDetails))
+                                .get("the list of nodes", () -> round.server().callAsAdmin(RemoteAdmin::nodes))
                                 .stream()
                                 .anyMatch(row -> row.name().equals(node.name())
                                         && row.lag().orElse(1) == 0));

@@ -3,6 +3,7 @@ package io.claviger.client.internal.jdbc;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalInt;
 import javax.sql.DataSource;
 
@@ -27,6 +28,11 @@ public interface ConnectionSource {
         return OptionalInt.empty();
     }
 
+    /** Returns whether this source is known to set the default database of all its connections. */
+    default boolean setsCatalog() {
+        return false;
+    }
+
     /** The application's data source, which has its own timeouts. */
     record Borrowed(DataSource dataSource) implements ConnectionSource {
         /** @throws IllegalArgumentException for the wrapper of Micronaut Data */
@@ -43,15 +49,25 @@ public interface ConnectionSource {
             return dataSource.getConnection();
         }
 
-        /** JDBC has no such query, so this knows only HikariCP, which is no dependency. */
         @Override
         public OptionalInt poolSize() {
+            return setting("getMaximumPoolSize").orElse(0) instanceof Integer size && size > 0
+                    ? OptionalInt.of(size)
+                    : OptionalInt.empty();
+        }
+
+        @Override
+        public boolean setsCatalog() {
+            return setting("getCatalog").isPresent();
+        }
+
+        /** JDBC has no such queries, so this knows only HikariCP, which is no dependency. */
+        private Optional<Object> setting(String getter) {
             try {
                 Class<?> hikari = Class.forName("com.zaxxer.hikari.HikariConfigMXBean");
-                Object size = hikari.getMethod("getMaximumPoolSize").invoke(dataSource.unwrap(hikari));
-                return size instanceof Integer known && known > 0 ? OptionalInt.of(known) : OptionalInt.empty();
+                return Optional.ofNullable(hikari.getMethod(getter).invoke(dataSource.unwrap(hikari)));
             } catch (ReflectiveOperationException | SQLException | RuntimeException | LinkageError otherPool) {
-                return OptionalInt.empty();
+                return Optional.empty();
             }
         }
 

@@ -1,7 +1,7 @@
 package io.claviger.server.cluster.port;
 
 import io.claviger.ServerAddress;
-import io.claviger.internal.OsErrorCode;
+import io.claviger.internal.failure.OsErrorCode;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.log.UserFacingIOException;

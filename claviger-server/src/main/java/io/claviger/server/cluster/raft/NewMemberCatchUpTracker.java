@@ -22,7 +22,7 @@ final class NewMemberCatchUpTracker {
     /** How long the node may stay silent. A cold JVM needs some of that. */
     static final long SILENCE_TIMEOUT_SECONDS = 20;
 
-    /** How long the node may make no progress. Clients of 0.1.0 wait for 65 s, and should get the reason. */
+    /** How long the node may make no progress. */
     static final long STALL_TIMEOUT_SECONDS = 45;
 
     static final long TOTAL_TIMEOUT_MINUTES = 60;

@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PinnedSnapshotReader extends SnapshotReader {
     /**
-     * The chunk of a file that one call copies: 512 KiB. It must arrive before {@link PeerRpcConnection} times out, and
-     * a leader of version 0.1.0 needs time in proportion to its square.
+     * The chunk of a file that one call copies: 512 KiB. It must arrive before {@link PeerRpcConnection} times out.
      */
     static final int CHUNK_BYTES = 512 << 10;
 

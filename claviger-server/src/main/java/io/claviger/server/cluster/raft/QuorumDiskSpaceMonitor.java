@@ -12,8 +12,7 @@ import org.slf4j.LoggerFactory;
  * Decides whether the leader must refuse new data: if its own disk is full, or if no quorum can commit an entry without
  * a node whose disk is full. The reserve of that node is for renewals and releases. Thread-safe.
  *
- * <p>The leader refuses a command before it gets into the log, so no replica depends on this class. Older nodes could
- * not read a flag in the log.
+ * <p>The leader refuses a command before it gets into the log, so no replica depends on this class.
  */
 final class QuorumDiskSpaceMonitor {
     /** A member lags if it lacks an entry that is one to two of these periods old. */

@@ -18,7 +18,7 @@ public final class RaftLogGauges {
      *
      * @param matchIndex the index of the last entry that it has acknowledged
      */
-    public record ReplicationStatus(long silentMillis, long matchIndex, boolean diskHangs, boolean diskFull) {}
+    public record ReplicationStatus(long silentMillis, long matchIndex, boolean diskHangs) {}
 
     RaftLogGauges(
             JournalLogStorage storage,
@@ -38,8 +38,7 @@ public final class RaftLogGauges {
         return new ReplicationStatus(
                 contacts.silentMillis(peer),
                 contact.matchIndex(),
-                contact.matchIndex() > 0 && contact.disk() == DiskState.HANGING,
-                contact.wasFull());
+                contact.matchIndex() > 0 && contact.disk() == DiskState.HANGING);
     }
 
     /** Returns the index of the last entry that this node knows of, on its own disk or committed by a leader. */
@@ -76,7 +75,7 @@ public final class RaftLogGauges {
         return snapshots.isDamagedFor(REPAIR_TIMEOUT_NANOS);
     }
 
-    /** A snapshot that stays damaged counts as a hanging disk, because version 0.1.0 knows no further state. */
+    /** A snapshot that stays damaged counts as a hanging disk, because the messages of Raft have no further state. */
     DiskState diskState() {
         return isSnapshotDamaged() ? DiskState.HANGING : storage.diskState();
     }

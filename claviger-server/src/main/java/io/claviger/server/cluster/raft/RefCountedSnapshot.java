@@ -2,7 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.internal.OsErrorCode;
+import io.claviger.internal.failure.OsErrorCode;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

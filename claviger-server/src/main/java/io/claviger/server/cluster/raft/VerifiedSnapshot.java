@@ -36,8 +36,8 @@ import java.util.zip.Checksum;
  *   __raft_snapshot_meta   JRaft's description: the index, the term, the members, and the files with their checksums
  * </pre>
  *
- * <p>The description has no checksum, and the state does not name its index. The label ties them together. It is a file of
- * its own, because version 0.1.0 must be able to load the snapshot. Snapshots of that version have no label.
+ * <p>The description has no checksum, and the state does not name its index. The label ties them together. Snapshots
+ * of 0.1.0 have no label.
  */
 record VerifiedSnapshot(Path directory, LocalSnapshotMetaTable description) {
     static final String LABEL = "label";

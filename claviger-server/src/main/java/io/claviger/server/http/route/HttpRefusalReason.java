@@ -8,11 +8,16 @@ public enum HttpRefusalReason {
     TOO_MANY_CONNECTIONS,
     CROSS_ORIGIN,
     UNTRUSTED_HOST,
+    PROXY_WITHOUT_PASSWORD,
     UNAUTHORIZED,
     TOO_MANY_ATTEMPTS,
     UNKNOWN_PATH,
     CLOSING,
     INTERNAL;
+
+    /** The message of {@link #PROXY_WITHOUT_PASSWORD}. */
+    public static final String NO_PROXIES = "this server has no password, so it refuses calls through a proxy. Start it"
+            + " with --password-file. If the proxy authenticates its clients, start it with --trusted-proxy IP --insecure";
 
     /** Returns the response in the formats of LDLM, which the admin API shares. */
     public ApiResponse inLdlmForm() {
@@ -22,8 +27,8 @@ public enum HttpRefusalReason {
             case CROSS_ORIGIN -> ApiResponse.error(403, "requests of pages of another origin are refused");
             case UNTRUSTED_HOST ->
                 ApiResponse.error(
-                        403,
-                        "requests of pages are refused under names other than localhost unless a password is set, or a --trusted-proxy sends X-Forwarded-For");
+                        403, "requests of pages are refused under names other than localhost unless a password is set");
+            case PROXY_WITHOUT_PASSWORD -> ApiResponse.error(403, NO_PROXIES);
             case UNAUTHORIZED -> new ApiResponse(401, "", "");
             case TOO_MANY_ATTEMPTS -> ApiResponse.error(429, "too many attempts, try again later");
             case UNKNOWN_PATH -> ApiResponse.status(404, 5, "Not Found");

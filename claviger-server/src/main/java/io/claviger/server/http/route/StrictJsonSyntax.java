@@ -1,6 +1,6 @@
 package io.claviger.server.http.route;
 
-import io.claviger.internal.JsonErrorPosition;
+import io.claviger.internal.text.JsonErrorPosition;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;

@@ -42,15 +42,6 @@ class StaleMembershipVoteRulesTest {
                 .isEqualTo(request("b:1", true));
     }
 
-    @Test
-    void preVotesAlternateTheirName_andRealVotesNeverChange() {
-        StaleMembershipVoteRules stale = new StaleMembershipVoteRules();
-        for (String name : List.of("d:1", "c:1", "d:1", "c:1")) {
-            assertThat(stale.toSend(VOTER, request("d:1", true))).isEqualTo(request(name, true));
-            assertThat(stale.toSend(VOTER, request("d:1", false))).isEqualTo(request("d:1", false));
-        }
-    }
-
     /** The entry has the index 10, and the leader the term 7. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

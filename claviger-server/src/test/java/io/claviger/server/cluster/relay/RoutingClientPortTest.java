@@ -210,11 +210,9 @@ class RoutingClientPortTest {
 
     @Test
     void callsAreForwardedOnlyToALeaderThatProtectsThemAlike() {
-        String released = "text=127.0.0.1:1,key=k";
         AdvertisedClientPorts tls = list(true, false, AdvertisedClientPorts.HttpTlsMode.TLS);
         AdvertisedClientPorts certificates = list(true, false, AdvertisedClientPorts.HttpTlsMode.CLIENT_CERTIFICATES);
-        assertThat(under(released, tls).takesCalls()).isTrue();
-        assertThat(under(released, certificates).takesCalls()).isFalse();
+        assertThat(under(tls.announce(List.of(port)), tls).takesCalls()).isTrue();
         assertThat(under(certificates.announce(List.of(port)), certificates).takesCalls())
                 .isTrue();
         assertThat(under(certificates.announce(List.of(port)), tls).takesCalls())

@@ -37,8 +37,7 @@ class ClusterHealthTest {
     private static ObservedNode node(
             String name, String group, String leader, boolean diskFull, NodeReport.StatusDetails details) {
         NodeHello card = new NodeHello(name, name + "-1", "a,b,c", group, false, "");
-        NodeReport report =
-                new NodeReport(card, leader, new NodeVitals(1, 2, diskFull, "0.2.0", "abc"), Optional.of(details));
+        NodeReport report = new NodeReport(card, leader, new NodeVitals(1, 2, diskFull, "0.2.0", "abc"), details);
         return seen(name, NodeReport.decode(report.encode()));
     }
 
@@ -60,7 +59,7 @@ class ClusterHealthTest {
                 node.address(),
                 node.peer(),
                 node.response(),
-                Optional.of(new RaftLogGauges.ReplicationStatus(silentMillis, stored, hangs, false)));
+                Optional.of(new RaftLogGauges.ReplicationStatus(silentMillis, stored, hangs)));
     }
 
     /** Returns the view of the first node. */
@@ -102,14 +101,7 @@ class ClusterHealthTest {
                         .outage())
                 .contains("disk full on a");
 
-        // A node of 0.2.0 reports only that its disk hangs.
-        ObservedNode old = member("b", "a-1", waiting);
-        ObservedNode linked = new ObservedNode(
-                "b",
-                old.address(),
-                old.peer(),
-                old.response(),
-                Optional.of(new RaftLogGauges.ReplicationStatus(1, 100, true, true)));
+        ObservedNode linked = linked(node("b", "group", "a-1", true, waiting), 1, 100, true);
         ClusterHealth census = of(member("a", "a-1"), linked, linked(silent("c"), 9_000, 100, false));
         assertThat(census.rows().get(1).state()).isEqualTo("follows, disk full");
         assertThat(census.unready().orElseThrow()).contains("disk full");
@@ -203,20 +195,17 @@ class ClusterHealthTest {
 
     @Test
     void eachNodeHasItsVersionAndItsAlarm() {
-        String released = "1\n2\nfalse\na-1\nb\nb-1\na,b,c\ngroup\nfalse\n";
-        NodeReport old = NodeReport.decodeLegacy(released);
-        assertThat(old.encodeLegacy()).isEqualTo(released);
         ObservedNode a = member("a", "a-1");
         assertThat(new ClusterHealth(
                                 a,
-                                List.of(a, linked(seen("b", old), 0, 98, false), silent("c")),
+                                List.of(a, linked(member("b", "a-1"), 0, 98, false), silent("c")),
                                 List.of(),
                                 STANDARD,
                                 Set.of("a"))
                         .rows())
                 .containsExactly(
                         new Response.Node("a", "a:1", "leads, state differs", "0.2.0", "abc", true, 0, true, false),
-                        new Response.Node("b", "b:1", "follows", "0.1.0", "", false, 2, true, false),
+                        new Response.Node("b", "b:1", "follows", "0.2.0", "abc", false, 2, true, false),
                         new Response.Node("c", "c:1", "does not answer", "", "", false, -1, false, true));
     }
 
@@ -248,7 +237,7 @@ class ClusterHealthTest {
                 new NodeHello("c", "c-2", "a,b,c", "", true, ""),
                 "",
                 new NodeVitals(1, 2, false, "0.2.0", ""),
-                Optional.empty());
+                knowing(List.of(), 0));
         ObservedNode restored = seen("c", report);
         ClusterHealth states = of(restored, member("a", "a-1"), member("b", "a-1"));
         assertThat(states.rows().get(0).state()).startsWith("has data for a new cluster");

@@ -109,7 +109,7 @@ class LdlmJsonRequestBodyTest {
                 "`\"text\"`, the body must be a JSON object",
                 "`{\"name\":\"a\",\"name\":\"b\"}`, name is there twice",
                 "`{\"lock_timeout_seconds\":1,\"lockTimeoutSeconds\":1}`, lock_timeout_seconds is there twice",
-                "`{\"name\":\"\\ud800\"}`, name has an unpaired surrogate",
+                "`{\"name\":\"\\ud800\"}`, the body is not valid JSON at line 1 column 17: a text has an unpaired surrogate",
                 "`{} {}`, the body is not valid JSON at line 1 column 5"
             })
     void whatIsWrongIsNamed(String json, String message) {

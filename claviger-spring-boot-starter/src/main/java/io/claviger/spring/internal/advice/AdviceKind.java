@@ -10,7 +10,6 @@ import org.springframework.aop.Advisor;
 import org.springframework.aop.aspectj.AspectJPrecedenceInformation;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.Ordered;
-import org.springframework.util.ClassUtils;
 
 /**
  * The kinds of advice that {@link AdviceOrderPostProcessor} distinguishes. It knows them by name, because their
@@ -52,12 +51,6 @@ enum AdviceKind {
                 .or(() -> named(implementation(advisor, beans)))
                 .orElseGet(() ->
                         advisor instanceof Ordered ordered && ordered.getOrder() < Locked.ORDER ? EARLY_ASPECT : OTHER);
-    }
-
-    /** Returns the name of the class that implements an advisor. */
-    static String nameOf(Advisor advisor, BeanFactory beans) {
-        Class<?> type = implementation(advisor, beans);
-        return ClassUtils.getUserClass(type == null ? advisor.getClass() : type).getName();
     }
 
     private static @Nullable Class<?> implementation(Advisor advisor, BeanFactory beans) {

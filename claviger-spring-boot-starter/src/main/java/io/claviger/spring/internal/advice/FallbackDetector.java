@@ -1,7 +1,9 @@
 package io.claviger.spring.internal.advice;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.spring.internal.method.OptionalLibraries;
 import io.claviger.spring.internal.method.RunOnceJobCall;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -27,17 +29,34 @@ final class FallbackDetector implements MethodInterceptor {
         call.setUserAttribute(JOB, job);
     }
 
+    static Optional<RunOnceJobCall> jobOf(MethodInvocation call) {
+        return Optional.ofNullable((RunOnceJobCall) ((ProxyMethodInvocation) call).getUserAttribute(JOB));
+    }
+
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
-        if (!(((ProxyMethodInvocation) call).getUserAttribute(JOB) instanceof RunOnceJobCall job)) {
+        Optional<RunOnceJobCall> job = jobOf(call);
+        if (job.isEmpty()) {
             Object result = rest.invoke(call);
             return OptionalLibraries.HAS_REACTOR ? Publishers.watched(result) : result;
         }
-        job.invoked(() -> true);
-        Object result = rest.invoke(call);
-        job.invoked(() -> result instanceof CompletableFuture<?> work
-                && work.toCompletableFuture().isCompletedExceptionally());
-        return result;
+        try {
+            Object result = rest.invoke(call);
+            job.get().invoked(() -> failureOf(result));
+            return result;
+        } catch (Throwable failure) {
+            job.get().invoked(() -> Optional.of(failure));
+            throw failure;
+        }
+    }
+
+    private static Optional<Throwable> failureOf(@Nullable Object result) {
+        return result instanceof CompletableFuture<?> work
+                        && work.toCompletableFuture().isCompletedExceptionally()
+                ? Optional.of(UserCallbacks.cause(work.toCompletableFuture()
+                        .handle((value, failure) -> failure)
+                        .join()))
+                : Optional.empty();
     }
 
     /** Used only if Reactor is on the class path. */
@@ -50,10 +69,10 @@ final class FallbackDetector implements MethodInterceptor {
         }
 
         private static void report(Signal<?> signal) {
-            boolean hasFailed = signal.isOnError();
+            Optional<Throwable> failure = Optional.ofNullable(signal.getThrowable());
             signal.getContextView()
                     .<RunOnceJobCall>getOrEmpty(RunOnceJobCall.class)
-                    .ifPresent(job -> job.invoked(() -> hasFailed));
+                    .ifPresent(job -> job.invoked(() -> failure));
         }
     }
 }

@@ -32,6 +32,7 @@ final class IdempotentRunner {
             IdempotentMethod method,
             ReceiptDatabase database,
             LockClient client,
+            OutageWait wait,
             ProxyMethodInvocation call,
             Callable<@Nullable Object> work)
             throws Exception {
@@ -58,7 +59,11 @@ final class IdempotentRunner {
                 .orElseGet(() ->
                         new LockTarget(new CustomClientNamespace(client), lock.name(), 1, 1, LockOptions.DEFAULT));
         Optional<SharedLease> held = LockedMethodHold.share(target)
-                .or(() -> LockedInterceptor.acquire(lock, method.maxWait(), failure -> false)
+                .or(() -> wait.acquire(
+                                lock,
+                                method.maxWait(),
+                                failure -> false,
+                                client.backend().time())
                         .map(lease -> new SharedLease(lease, target)));
         if (held.isEmpty()) {
             // The holder may be another repetition, or may have crashed after its commit.

@@ -8,6 +8,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.ReactiveTransaction;
 import org.springframework.transaction.TransactionExecution;
@@ -23,6 +24,15 @@ public final class LockTransactionBridge {
     static boolean isOpen() {
         return TransactionSynchronizationManager.isActualTransactionActive()
                 && TransactionSynchronizationManager.isSynchronizationActive();
+    }
+
+    static boolean isReadOnly() {
+        return TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    }
+
+    /** Returns whether this thread runs a test with {@code @Transactional}, whose fixtures come before any lock. */
+    static boolean isOfTest() {
+        return OptionalLibraries.HAS_SPRING_TEST && TestTransaction.isActive();
     }
 
     /** Returns a future that completes after the transaction of this thread has ended, or now if there is none. */
@@ -58,7 +68,8 @@ public final class LockTransactionBridge {
         public void beforeBegin(TransactionExecution transaction) {
             OpenTransactionTracker.begin(transaction);
             if (OptionalLibraries.HAS_REACTOR && transaction instanceof ReactiveTransaction) {
-                ReactiveTransactionBridge.joinCurrentWork().ifPresent(join -> beginning.put(transaction, join));
+                ReactiveTransactionBridge.joinCurrentWork(transaction)
+                        .ifPresent(join -> beginning.put(transaction, join));
             }
         }
 
@@ -75,6 +86,7 @@ public final class LockTransactionBridge {
         @Override
         public void beforeCommit(TransactionExecution transaction) {
             OpenTransactionTracker.throwIfLost(transaction);
+            OpenTransactionTracker.beginCommit(transaction);
         }
 
         @Override

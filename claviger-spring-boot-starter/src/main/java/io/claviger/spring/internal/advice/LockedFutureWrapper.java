@@ -7,13 +7,10 @@ import io.claviger.backend.LeaseLossCheck;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.SharedLease;
 import io.claviger.spring.internal.method.RunOnceJobCall;
-import java.lang.reflect.Modifier;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.BeanUtils;
 
 /**
  * Holds a lock until the future of a method is complete. The caller gets another future, because completing or
@@ -27,13 +24,15 @@ final class LockedFutureWrapper {
      *
      * @param job the attempt that ends with the work
      * @param type the return type of the method
-     * @return the future for the caller, which completes after that. It is the work itself if no other future has
-     *     the return type
+     * @return the future for the caller, which completes after that. It is the work itself if a generic method
+     *     returns a future of another class
      */
     static CompletionStage<?> follow(
             CompletionStage<?> work, SharedLease shared, Optional<RunOnceJobCall> job, Class<?> type) {
-        CompletableFuture<Object> result = newFuture(work, type);
-        boolean fits = type.isInstance(result);
+        CompletableFuture<Object> result = new CompletableFuture<>();
+        // The caller of a generic method may rely on the application's own class of futures.
+        boolean fits = CompletionStage.class.isAssignableFrom(type)
+                || work.getClass().getName().startsWith("java.");
         Lease lease = shared.lease();
         Runnable stopListening = shared.onLost(reason -> {
             LeaseLostException lost = lossOr(lease, null) instanceof LeaseLostException known
@@ -74,28 +73,5 @@ final class LockedFutureWrapper {
         } catch (LeaseLostException lost) {
             return lost;
         }
-    }
-
-    /** Returns an incomplete future. If the caller may rely on a subclass, it has that class where possible. */
-    @SuppressWarnings("unchecked") // The future is new, and gets the value of the work.
-    private static CompletableFuture<Object> newFuture(CompletionStage<?> work, Class<?> type) {
-        Class<?> actual = work.getClass();
-        if (type == CompletableFuture.class
-                || type == CompletionStage.class
-                || actual.getName().startsWith("java.")
-                || !(work instanceof CompletableFuture<?> future)) {
-            return new CompletableFuture<>();
-        }
-        CompletableFuture<Object> stage = future.newIncompleteFuture();
-        return actual.isInstance(stage) || !isStateless(actual)
-                ? stage
-                : (CompletableFuture<Object>) BeanUtils.instantiateClass(actual);
-    }
-
-    private static boolean isStateless(Class<?> future) {
-        return future.getSuperclass() == CompletableFuture.class
-                && Arrays.stream(future.getDeclaredConstructors())
-                        .anyMatch(constructor -> constructor.getParameterCount() == 0)
-                && Arrays.stream(future.getDeclaredFields()).allMatch(field -> Modifier.isStatic(field.getModifiers()));
     }
 }

@@ -14,16 +14,19 @@ final class MethodDispatcher implements MethodInterceptor {
     private final Function<MethodInvocation, AdvisedMethod> methods;
     private final Supplier<LockClient> client;
     private final Optional<JobTransactionChecks> transactions;
+    private final OutageWait wait;
     private final LockedInterceptor locks;
 
     MethodDispatcher(
             Function<MethodInvocation, AdvisedMethod> methods,
             Supplier<LockClient> client,
             Optional<JobTransactionChecks> transactions,
+            OutageWait wait,
             LockedInterceptor locks) {
         this.methods = methods;
         this.client = client;
         this.transactions = transactions;
+        this.wait = wait;
         this.locks = locks;
     }
 
@@ -39,6 +42,7 @@ final class MethodDispatcher implements MethodInterceptor {
                 method.idempotent().get(),
                 receipts.orElseThrow(),
                 client.get(),
+                wait,
                 call,
                 () -> method.locked().isPresent()
                         ? locks.invoke(method.locked().get(), Optional.empty(), call)

@@ -1,11 +1,12 @@
 package io.claviger.spring.internal.advice;
 
-import io.claviger.CurrentLeases;
-import io.claviger.backend.LeaseLossCheck;
+import io.claviger.internal.holds.ThreadHold;
 import io.claviger.internal.holds.ThreadHolds;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
 
 /**
@@ -15,6 +16,9 @@ import java.util.WeakHashMap;
 public final class OpenTransactionTracker {
     private static final ThreadLocal<Map<Object, List<RegistryLockHold>>> THREAD_TRANSACTIONS =
             ThreadLocal.withInitial(WeakHashMap::new);
+
+    private static final ThreadLocal<Set<Object>> COMMITTING =
+            ThreadLocal.withInitial(() -> Collections.newSetFromMap(new WeakHashMap<>()));
 
     private OpenTransactionTracker() {}
 
@@ -34,7 +38,8 @@ public final class OpenTransactionTracker {
 
     /** Throws a {@link io.claviger.LeaseLostException} if a lock is lost under which a transaction has run. */
     public static void throwIfLost(Object transaction) {
-        CurrentLeases.get().forEach(LeaseLossCheck::throwIfLost);
+        ThreadHolds.find(ThreadHold.class, hold -> true)
+                .forEach(hold -> hold.beforeCommit(LockTransactionBridge.isReadOnly()));
         for (RegistryLockHold hold : THREAD_TRANSACTIONS.get().getOrDefault(transaction, List.of())) {
             if (hold.guardsTransactions()) {
                 hold.throwIfEnded();
@@ -42,7 +47,18 @@ public final class OpenTransactionTracker {
         }
     }
 
+    public static void beginCommit(Object transaction) {
+        COMMITTING.get().add(transaction);
+    }
+
+    /** Returns whether this thread's transactions only run their callbacks after the commit. Spring still calls them active. */
+    public static boolean areCommitting() {
+        Set<Object> open = THREAD_TRANSACTIONS.get().keySet();
+        return !open.isEmpty() && COMMITTING.get().containsAll(open);
+    }
+
     public static void end(Object transaction) {
+        COMMITTING.get().remove(transaction);
         THREAD_TRANSACTIONS.get().remove(transaction);
     }
 }

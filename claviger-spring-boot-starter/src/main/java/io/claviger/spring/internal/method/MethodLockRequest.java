@@ -2,7 +2,7 @@ package io.claviger.spring.internal.method;
 
 import io.claviger.DistributedLock;
 import io.claviger.LockClient;
-import io.claviger.internal.PauseWait;
+import io.claviger.internal.failure.PauseWait;
 import io.claviger.internal.holds.LockTarget;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;

@@ -13,7 +13,7 @@ public enum ReturnTypeKind {
     SUSPENDING,
     FLOW;
 
-    static ReturnTypeKind of(Method method) {
+    public static ReturnTypeKind of(Method method) {
         if (KotlinDetector.isSuspendingFunction(method)) {
             return SUSPENDING;
         }

@@ -1,7 +1,8 @@
 package io.claviger.spring.internal.method;
 
 import io.claviger.LockClient;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.text.PeriodWords;
+import io.claviger.internal.text.StrayCharacters;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobStart;
 import io.claviger.once.Occurrence;
@@ -10,7 +11,6 @@ import io.claviger.spring.Locked;
 import java.lang.reflect.Method;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -31,19 +31,12 @@ final class RunOnceJobSettings {
     private final Locked settings;
     private final JobResultCodec result;
     private final boolean expected;
-    private final boolean failsInOutage;
     private final Optional<String> keyPattern;
 
     private RunOnceJobSettings(
-            JobFactory jobs,
-            Locked settings,
-            boolean failsInOutage,
-            JobResultCodec result,
-            boolean expected,
-            Optional<String> keyPattern) {
+            JobFactory jobs, Locked settings, JobResultCodec result, boolean expected, Optional<String> keyPattern) {
         this.jobs = jobs;
         this.settings = settings;
-        this.failsInOutage = failsInOutage;
         this.result = result;
         this.expected = expected;
         this.keyPattern = keyPattern;
@@ -58,7 +51,6 @@ final class RunOnceJobSettings {
     static Optional<RunOnceJobSettings> of(
             Method method,
             Locked settings,
-            boolean failsInOutage,
             Optional<Duration> tolerance,
             Optional<Duration> keep,
             UnaryOperator<String> placeholders,
@@ -98,12 +90,7 @@ final class RunOnceJobSettings {
         if (hasKey) {
             LockNameTemplate key = key(placeholders.apply(settings.once()), method, beans);
             return Optional.of(new RunOnceJobSettings(
-                    perKey(key, keep),
-                    settings,
-                    failsInOutage,
-                    new JobResultCodec(method),
-                    false,
-                    Optional.of(key.pattern())));
+                    perKey(key, keep), settings, new JobResultCodec(method), false, Optional.of(key.pattern())));
         }
         Optional<CalendarPeriod> period = Optional.of(StrayCharacters.remove(placeholders.apply(settings.oncePer())))
                 .filter(word -> !word.equalsIgnoreCase(SCHEDULE))
@@ -112,7 +99,6 @@ final class RunOnceJobSettings {
         return Optional.of(new RunOnceJobSettings(
                 perPeriod(period, schedule, tolerance),
                 settings,
-                failsInOutage,
                 new JobResultCodec(method),
                 MethodCronSchedule.isScheduled(method) && !schedule.isDisabled(),
                 Optional.empty()));
@@ -131,16 +117,24 @@ final class RunOnceJobSettings {
         if (StrayCharacters.remove(template).isBlank()) {
             throw new IllegalArgumentException("the key in 'once' is empty");
         }
-        if (Arrays.stream(CalendarPeriod.values()).map(Enum::name).anyMatch(template::equalsIgnoreCase)) {
+        String period = PeriodWords.meantBy(template).orElse(null);
+        if (period != null) {
             throw new IllegalArgumentException("with the key '" + template + "', the job would never run again. Write"
-                    + " oncePer = \"" + template + "\". For the key itself, write {'" + template + "'}");
+                    + " oncePer = \"" + period + "\". For the key itself, write {'" + template + "'}");
         }
-        return new LockNameTemplate(template, "key", method, beans);
+        if (PeriodWords.isSchedule(template)) {
+            throw new IllegalArgumentException("with the key '" + template + "', the job would never run again. Write"
+                    + " oncePer = \"schedule\" beside @Scheduled(cron). For the key itself, write {'" + template
+                    + "'}");
+        }
+        LockNameTemplate key = new LockNameTemplate(template, "key", method, beans);
+        key.refuseUnstableTypes(method.getDeclaringClass(), type -> false);
+        return key;
     }
 
     private static JobFactory perKey(LockNameTemplate key, Optional<Duration> keep) {
         return (client, name, arguments) -> {
-            Once job = client.once(name, key.evaluate(arguments));
+            Once job = Once.of(client, name, key.evaluate(arguments));
             return keep.map(job::keptFor).orElse(job);
         };
     }
@@ -187,7 +181,7 @@ final class RunOnceJobSettings {
             // A direct call of a scheduled method is like a start at a terminal.
             boolean isManual = expected && !byScheduler;
             JobStart.Caller caller = new JobStart.Caller(
-                    byScheduler && !failsInOutage,
+                    byScheduler,
                     isManual,
                     settings.skip(),
                     isShuttingDown,

@@ -1,6 +1,6 @@
 package io.claviger.spring.internal.method;
 
-import io.claviger.internal.CronScheduleReader;
+import io.claviger.spi.CronScheduleReader;
 import java.time.LocalDateTime;
 import java.util.function.UnaryOperator;
 

@@ -4,7 +4,7 @@ import io.claviger.spring.internal.method.MethodLockRequest;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import kotlin.Unit;
 import kotlin.coroutines.AbstractCoroutineContextElement;
 import kotlin.coroutines.Continuation;
@@ -17,7 +17,6 @@ import kotlinx.coroutines.reactor.ReactorFlowKt;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import reactor.core.publisher.Flux;
-import reactor.util.context.ContextView;
 
 /**
  * Locks Kotlin's suspend functions and flows as publishers. Used only if kotlinx-coroutines-reactor is on the class
@@ -44,15 +43,13 @@ public final class CoroutineLockAdapter {
         }));
     }
 
-    /** Returns a flow that shows the context of each subscriber to an action, and then runs as a part of its work. */
+    /** Applies an operator for a {@code Flux} to a flow, which still runs as a part of its subscriber's work. */
     @SuppressWarnings("unchecked") // The elements are only forwarded.
-    public static Object afterSubscription(Object flow, Consumer<ContextView> action) {
-        return ReactiveFlowKt.asFlow(Flux.deferContextual(context -> {
-            action.accept(context);
-            return ReactorFlowKt.asFlux(
-                    (Flow<Object>) flow,
-                    new CoroutineTracker(InFlightReactiveWork.of(context).orElseGet(InFlightReactiveWork::new)));
-        }));
+    public static Object transformed(Object flow, UnaryOperator<Object> operator) {
+        Flux<Object> tracked = Flux.deferContextual(context -> ReactorFlowKt.asFlux(
+                (Flow<Object>) flow,
+                new CoroutineTracker(InFlightReactiveWork.of(context).orElseGet(InFlightReactiveWork::new))));
+        return ReactiveFlowKt.asFlow((Flux<Object>) operator.apply(tracked));
     }
 
     /** The last argument of a suspend function. Spring starts a coroutine of its own, and takes only the context. */

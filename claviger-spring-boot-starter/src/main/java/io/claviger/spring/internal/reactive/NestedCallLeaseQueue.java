@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -21,9 +20,6 @@ import java.util.function.Predicate;
  * a lease one at a time. Thread-safe.
  */
 public final class NestedCallLeaseQueue {
-    private record Waiter(
-            LockTarget target, CompletableFuture<Optional<SharedLease>> result, CompletableFuture<Void> withdrawn) {}
-
     private final Queue<SharedLease> idle = new ConcurrentLinkedQueue<>();
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
@@ -35,59 +31,17 @@ public final class NestedCallLeaseQueue {
      */
     public CompletableFuture<Optional<SharedLease>> take(
             LockTarget target, DistributedLock lock, Optional<Duration> maxWait, Predicate<Throwable> retries) {
-        CompletableFuture<Optional<SharedLease>> result = new CompletableFuture<>();
-        Waiter waiter = new Waiter(target, result, new CompletableFuture<>());
+        Waiter waiter = new Waiter(target, lock, maxWait, retries);
         waiters.add(waiter);
-        result.whenComplete((shared, failure) -> {
+        waiter.result.whenComplete((shared, failure) -> {
             waiters.remove(waiter);
-            waiter.withdrawn.complete(null);
+            waiter.withdraw();
         });
         serve(waiter);
-        if (!result.isDone()) {
-            request(waiter, lock, maxWait, retries);
+        if (!waiter.result.isDone()) {
+            waiter.request();
         }
-        return result;
-    }
-
-    private static void request(
-            Waiter waiter, DistributedLock lock, Optional<Duration> maxWait, Predicate<Throwable> retries) {
-        Consumer<Throwable> onFailure = failure -> {
-            if (retries.test(failure)) {
-                request(waiter, lock, maxWait, retries);
-            } else {
-                waiter.result.completeExceptionally(failure);
-            }
-        };
-        try {
-            if (maxWait.isPresent()) {
-                follow(waiter, lock.acquireAsync(maxWait.get()), lease -> lease, onFailure);
-            } else {
-                follow(waiter, lock.acquireAsync(), Optional::of, onFailure);
-            }
-        } catch (RuntimeException refused) {
-            waiter.result.completeExceptionally(refused);
-        }
-    }
-
-    private static <T> void follow(
-            Waiter waiter,
-            CompletableFuture<T> request,
-            Function<T, Optional<Lease>> grant,
-            Consumer<Throwable> onFailure) {
-        UserCallbacks.continueCall(waiter.result, request, (value, failure) -> {
-            if (failure == null) {
-                complete(waiter, grant.apply(value));
-            } else if (!waiter.withdrawn.isDone()) {
-                onFailure.accept(failure);
-            }
-        });
-        waiter.withdrawn.thenRun(() -> request.cancel(true));
-    }
-
-    private static void complete(Waiter waiter, Optional<Lease> granted) {
-        if (!waiter.result.complete(granted.map(lease -> new SharedLease(lease, waiter.target)))) {
-            granted.ifPresent(Lease::closeUnused);
-        }
+        return waiter.result;
     }
 
     /** Offers a lease to the next call, for as long as it has a share. */
@@ -103,7 +57,7 @@ public final class NestedCallLeaseQueue {
         try {
             reserve(waiter).ifPresent(shared -> {
                 // This comes first, so that the request is withdrawn before the call ends.
-                waiter.withdrawn.complete(null);
+                waiter.withdraw();
                 if (!waiter.result.complete(Optional.of(shared))) {
                     offer(shared);
                     shared.closeAsync();
@@ -129,5 +83,63 @@ public final class NestedCallLeaseQueue {
             }
         }
         return Optional.empty();
+    }
+
+    /** An inner call. While it waits for an idle lease, it also asks the backend for a new one. */
+    private static final class Waiter {
+        final LockTarget target;
+        final CompletableFuture<Optional<SharedLease>> result = new CompletableFuture<>();
+        private final CompletableFuture<Void> withdrawn = new CompletableFuture<>();
+        private final DistributedLock lock;
+        private final Optional<Duration> maxWait;
+        private final Predicate<Throwable> retries;
+
+        Waiter(LockTarget target, DistributedLock lock, Optional<Duration> maxWait, Predicate<Throwable> retries) {
+            this.target = target;
+            this.lock = lock;
+            this.maxWait = maxWait;
+            this.retries = retries;
+        }
+
+        void request() {
+            try {
+                if (maxWait.isPresent()) {
+                    follow(lock.acquireAsync(maxWait.get()), lease -> lease);
+                } else {
+                    follow(lock.acquireAsync(), Optional::of);
+                }
+            } catch (RuntimeException refused) {
+                result.completeExceptionally(refused);
+            }
+        }
+
+        void withdraw() {
+            withdrawn.complete(null);
+        }
+
+        private <T> void follow(CompletableFuture<T> request, Function<T, Optional<Lease>> grantOf) {
+            UserCallbacks.continueCall(result, request, (value, failure) -> {
+                if (failure == null) {
+                    accept(grantOf.apply(value));
+                } else if (!withdrawn.isDone()) {
+                    retryOrFail(failure);
+                }
+            });
+            withdrawn.thenRun(() -> request.cancel(true));
+        }
+
+        private void accept(Optional<Lease> granted) {
+            if (!result.complete(granted.map(lease -> new SharedLease(lease, target)))) {
+                granted.ifPresent(Lease::closeUnused);
+            }
+        }
+
+        private void retryOrFail(Throwable failure) {
+            if (retries.test(failure)) {
+                request();
+            } else {
+                result.completeExceptionally(failure);
+            }
+        }
     }
 }

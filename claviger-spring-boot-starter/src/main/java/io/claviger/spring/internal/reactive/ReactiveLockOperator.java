@@ -5,6 +5,7 @@ import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.backend.LeaseLossCheck;
 import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.CallerTransaction;
 import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.SharedLease;
@@ -80,6 +81,14 @@ public final class ReactiveLockOperator {
     /** Returns a publisher that acquires the lock for each subscription, and then calls the method. */
     public static Flux<Object> flux(MethodLockRequest request, ProxyMethodInvocation call, MethodBody body) {
         return Flux.deferContextual(caller -> {
+            if (request.method().isExclusive()
+                    && CallerTransaction.PROVIDED
+                            .filter(CallerTransaction::mayCommitWrites)
+                            .isPresent()) {
+                return Flux.error(new IllegalStateException(request.method().location()
+                        + " is reactive, so it would release its lock before the caller's JDBC transaction commits. Subscribe"
+                        + " outside of that transaction, or lock the blocking caller instead"));
+            }
             // The scheduler calls a reactive method once, and subscribes at each start.
             Optional<StandByJob> scheduled =
                     request.jobs().flatMap(job -> ScheduledTaskRun.claim(call)).map(start -> start.standBy(request));

@@ -7,12 +7,15 @@ import io.claviger.spring.internal.method.RunOnceJobCall;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
 import reactor.util.context.ContextView;
 
 /** Connects locks with reactive transactions. Used only if Reactor and Spring's transactions are on the class path. */
@@ -39,12 +42,12 @@ public final class ReactiveTransactionBridge {
     }
 
     /** Returns an action that joins a transaction, once it has begun, to the work that this thread runs. */
-    public static Optional<Runnable> joinCurrentWork() {
+    public static Optional<Runnable> joinCurrentWork(TransactionExecution transaction) {
         return ReactorTrackingHooks.mark()
                 .flatMap(context -> InFlightReactiveWork.of(context)
                         .filter(work -> !work.isCancelled())
-                        .map(work ->
-                                () -> register(context, new InnerTransactionListener(work, context.get(Lease.class)))));
+                        .map(work -> () -> register(
+                                context, new InnerTransactionListener(work, context.get(Lease.class), transaction))));
     }
 
     /** Returns a {@code Mono} or a {@code Flux} whose subscriptions begin with {@link #joinJob}. */
@@ -63,6 +66,40 @@ public final class ReactiveTransactionBridge {
     /** Makes the success of a subscriber's run-once job depend on its transaction, if it has one. */
     public static void joinJob(ContextView subscriber) {
         subscriber.<RunOnceJobCall>getOrEmpty(RunOnceJobCall.class).ifPresent(job -> report(subscriber, job.join()));
+    }
+
+    /** Returns a {@code Mono} or a {@code Flux} that keeps its transaction from committing after certain failures of its job. */
+    public static Object rollingBackAfter(Predicate<Throwable> failures, Object publisher) {
+        Consumer<Signal<?>> check = signal -> signal.getContextView()
+                .<RunOnceJobCall>getOrEmpty(RunOnceJobCall.class)
+                .filter(job -> !signal.isOnNext())
+                .flatMap(job -> Optional.ofNullable(signal.getThrowable()).or(job::methodFailure))
+                .filter(failures)
+                .ifPresent(failure -> preventCommit(signal.getContextView(), failure));
+        return publisher instanceof Mono<?> mono ? mono.doOnEach(check) : ((Flux<?>) publisher).doOnEach(check);
+    }
+
+    private static void preventCommit(ContextView subscriber, Throwable failure) {
+        TransactionSynchronization veto = new TransactionSynchronization() {
+            @Override
+            public Mono<Void> beforeCommit(boolean readOnly) {
+                return Mono.error(new IllegalStateException(
+                        "the transaction has rolled back, because a job in it has failed", failure));
+            }
+        };
+        // Only a caller's transaction gets as far as the veto. The job's own one ends with the job's exception.
+        if (register(subscriber, veto)) {
+            TransactionContext context = subscriber.get(TransactionContext.class);
+            synchronized (context) {
+                for (TransactionSynchronization each :
+                        new TransactionSynchronizationManager(context).getSynchronizations()) {
+                    if (each instanceof InnerTransactionListener own
+                            && InFlightReactiveWork.of(subscriber).equals(Optional.of(own.work))) {
+                        own.transaction.setRollbackOnly();
+                    }
+                }
+            }
+        }
     }
 
     private static void report(ContextView subscriber, RunOnceJobCall.TransactionEndListener transaction) {
@@ -125,9 +162,11 @@ public final class ReactiveTransactionBridge {
     private static final class InnerTransactionListener implements TransactionSynchronization {
         private final InFlightReactiveWork work;
         private final Lease lease;
+        private final TransactionExecution transaction;
         private volatile boolean entered;
 
-        InnerTransactionListener(InFlightReactiveWork work, Lease lease) {
+        InnerTransactionListener(InFlightReactiveWork work, Lease lease, TransactionExecution transaction) {
+            this.transaction = transaction;
             this.work = work;
             this.lease = lease;
         }

@@ -79,7 +79,7 @@ public final class ScheduledTaskRun {
      * can make several requests in one run, such as one for each tenant.
      */
     public StandByJob standBy(MethodLockRequest request) {
-        StandByJob created = new StandByJob(request, standBys, task::resume, isInShutdown);
+        StandByJob created = new StandByJob(request, standBys, task, isInShutdown);
         if (resumed.isEmpty()) {
             return created;
         }

@@ -3,10 +3,8 @@ package io.claviger.spring.internal.scheduling;
 import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
-import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.once.JobStart;
-import io.claviger.once.OutageRetryPolicy;
 import io.claviger.spi.LockBackend;
 import io.claviger.spring.Locked;
 import io.claviger.spring.internal.method.LockedMethod;
@@ -17,11 +15,9 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The wait of a scheduled run-once job for its lock, without a thread (SPEC O16, O17). Thread-safe.
@@ -42,49 +38,77 @@ public final class StandByJob {
     /** An application has one stand-by for each of these. */
     record StandByKey(LockedMethod method, String name, String key) {}
 
+    private sealed interface Phase {}
+
+    private enum Plain implements Phase {
+        /** The job has no request: it has not begun, waits for a retry or a thread, or has got its lock. */
+        IDLE,
+        /** The scheduler runs the task only for another job. */
+        SKIPPED,
+        TIMED_OUT,
+        /** This phase is final. */
+        WITHDRAWN
+    }
+
+    private record Requesting(CompletableFuture<?> request) implements Phase {}
+
+    /** A grant waits for a thread of the scheduler. */
+    private record Offered(Lease lease) implements Phase {}
+
+    /** The wait in the background has failed, and the next call reports that. */
+    private record Failed(Throwable cause) implements Phase {}
+
     private final MethodLockRequest request;
     private final RunOnceJobCall job;
     private final StandByKey id;
     private final LockBackend backend;
     private final StandByRegistry standBys;
-    private final Consumer<StandByJob> scheduler;
+    private final StandByScheduler.ResumableTask task;
     private final Optional<Duration> maxWait;
     private final Optional<Duration> untilNext;
     private final long startNanos;
+    private final boolean isInShutdown;
 
-    /** The time from the start until the last retry. {@code maxWait} begins again then, since a dead holder's lease does too. */
-    private volatile Duration retried = Duration.ZERO;
+    /** Guarded by this, like the field below. */
+    private Phase phase = Plain.IDLE;
 
-    /** Whether a shutdown ends this call. An earlier start that finds its lock free is running work, and goes on. */
-    private volatile boolean endsAtShutdown;
-
-    private volatile boolean skipped;
-    private volatile boolean withdrawn;
-    private volatile boolean timedOut;
-    private volatile CompletableFuture<?> pending = CompletableFuture.completedFuture(null);
-    private volatile @Nullable Throwable failure;
-
-    /** The grant that waits for the scheduler. Guarded by this. */
-    private Optional<Lease> offered = Optional.empty();
+    /**
+     * The time from the start until the job last began to wait; empty if it never has. {@code maxWait} begins again with each
+     * retry, since a dead holder's lease does too.
+     */
+    private Optional<Duration> waitingSince = Optional.empty();
 
     /**
      * Fixes the key of a job.
      *
-     * @param scheduler runs the task again
+     * @param task the task that the scheduler runs
      * @param isInShutdown whether the scheduler has started the task after the shutdown began
      */
     StandByJob(
-            MethodLockRequest request, StandByRegistry standBys, Consumer<StandByJob> scheduler, boolean isInShutdown) {
+            MethodLockRequest request,
+            StandByRegistry standBys,
+            StandByScheduler.ResumableTask task,
+            boolean isInShutdown) {
         this.job = request.jobs().orElseThrow().newCall(true);
         this.request = request.with(job);
         this.id = new StandByKey(request.method(), request.lock().name(), job.key());
         this.backend = request.client().backend();
         this.standBys = standBys;
-        this.scheduler = scheduler;
+        this.task = task;
         this.maxWait = request.method().maxWait(Optional.empty());
         this.untilNext = job.waitLimit();
         this.startNanos = backend.time().nanoTime();
-        this.endsAtShutdown = isInShutdown;
+        this.isInShutdown = isInShutdown;
+    }
+
+    private synchronized Phase phase() {
+        return phase;
+    }
+
+    /** Returns false, and changes nothing, if the job is withdrawn. */
+    private synchronized boolean enter(Phase next) {
+        phase = phase == Plain.WITHDRAWN ? phase : next;
+        return phase != Plain.WITHDRAWN;
     }
 
     StandByKey id() {
@@ -104,18 +128,19 @@ public final class StandByJob {
 
     /** Makes this call do nothing, because the scheduler runs its task only for another job. */
     void skip(StandByJob resumed) {
-        skipped = true;
+        enter(Plain.SKIPPED);
         LOG.info("the job " + job + " is left to its schedule, because this run is for the job " + resumed.job);
     }
 
-    /** Returns whether the method must not begin, even if the call has its lock. */
-    public boolean isWithdrawn() {
-        return withdrawn || (endsAtShutdown && !standBys.isRunning());
+    /** Returns whether the method must not begin, even if the call has its lock. A start that has found its lock free is running work, and goes on. */
+    public synchronized boolean isWithdrawn() {
+        boolean isUnwanted = !standBys.isRunning() || task.isCancelled();
+        return phase == Plain.WITHDRAWN || (isUnwanted && (isInShutdown || waitingSince.isPresent()));
     }
 
     /** Returns whether {@link #acquire} was empty because the wait has reached its limit. Otherwise the call just returns. */
     public boolean hasTimedOut() {
-        return timedOut;
+        return phase() == Plain.TIMED_OUT;
     }
 
     /**
@@ -125,12 +150,11 @@ public final class StandByJob {
      * @throws RuntimeException the failure of this request, or of the wait in the background
      */
     public Optional<Lease> acquire() {
-        if (skipped) {
+        if (phase() == Plain.SKIPPED) {
             return Optional.empty();
         }
-        Throwable failed = failure;
-        if (failed != null) {
-            return UserCallbacks.join(CompletableFuture.failedFuture(failed));
+        if (phase() instanceof Failed failed) {
+            return UserCallbacks.join(CompletableFuture.failedFuture(failed.cause()));
         }
         Optional<Lease> handed = takeOffer();
         if (handed.filter(lease -> lease.isValid() && !isWithdrawn()).isPresent()) {
@@ -151,8 +175,9 @@ public final class StandByJob {
             Optional<Lease> granted = UserCallbacks.join(cancellable(lock.tryAcquireAsync()));
             if (granted.isEmpty()) {
                 Optional<Duration> left = timeLeft();
-                timedOut = left.filter(Duration::isZero).isPresent();
-                if (!timedOut) {
+                if (left.filter(Duration::isZero).isPresent()) {
+                    enter(Plain.TIMED_OUT);
+                } else {
                     LOG.debug("the job " + job + " stands by, because its lock is taken");
                     await(lock, left);
                     waits = true;
@@ -164,7 +189,7 @@ public final class StandByJob {
         } catch (ClavigerException failed) {
             waits = scheduleRetry(failed);
             if (!waits) {
-                throw withAdvice(failed);
+                throw failed;
             }
             return Optional.empty();
         } finally {
@@ -175,7 +200,7 @@ public final class StandByJob {
     }
 
     private void await(DistributedLock lock, Optional<Duration> limit) {
-        endsAtShutdown = true;
+        beginWaiting();
         CompletableFuture<Optional<Lease>> result = limit.isPresent()
                 ? cancellable(lock.acquireAsync(limit.get()))
                 : cancellable(lock.acquireAsync()).thenApply(Optional::of);
@@ -190,7 +215,7 @@ public final class StandByJob {
 
     private void waitFailed(Throwable cause) {
         if (!scheduleRetry(cause)) {
-            failure = cause instanceof ClavigerException failed ? withAdvice(failed) : cause;
+            enter(new Failed(cause));
             standBys.remove(this);
             resume();
         }
@@ -209,20 +234,6 @@ public final class StandByJob {
         return waits;
     }
 
-    /** Adds the remedy to a failure, if only {@code maxWait} has kept the job from retrying. */
-    public ClavigerException withAdvice(ClavigerException failed) {
-        if (!(failed instanceof UnavailableException)
-                || !OutageRetryPolicy.isTransient(failed)
-                || job.start().outlasts(failed)) {
-            return failed;
-        }
-        ClavigerException advised = new UnavailableException(
-                failed.getMessage() + ". To let a job with maxWait retry in an outage, set outlastOutages = true");
-        advised.initCause(failed.getCause());
-        Stream.of(failed.getSuppressed()).forEach(advised::addSuppressed);
-        return advised;
-    }
-
     private boolean scheduleRetry(Throwable cause) {
         Optional<JobStart.Retry> next =
                 isWithdrawn() ? Optional.empty() : job.start().onFailure(cause);
@@ -232,7 +243,7 @@ public final class StandByJob {
         if (next.get().isFirst()) {
             LOG.warn("the job " + job + " waits for the end of an outage: " + cause.getMessage());
         }
-        endsAtShutdown = true;
+        beginWaiting();
         backend.time()
                 .schedule(
                         () -> UserCallbacks.run(backend.executor(), this::retry),
@@ -245,7 +256,9 @@ public final class StandByJob {
             withdraw();
             return;
         }
-        retried = elapsed();
+        synchronized (this) {
+            waitingSince = Optional.of(elapsed());
+        }
         try {
             await(request.lock(), timeLeft());
         } catch (RuntimeException refused) {
@@ -253,20 +266,23 @@ public final class StandByJob {
         }
     }
 
+    private synchronized void beginWaiting() {
+        waitingSince = waitingSince.or(() -> Optional.of(Duration.ZERO));
+    }
+
     private Duration elapsed() {
         return Duration.ofNanos(backend.time().nanoTime() - startNanos);
     }
 
-    private Optional<Duration> timeLeft() {
-        return Stream.concat(maxWait.map(retried::plus).stream(), untilNext.stream())
+    private synchronized Optional<Duration> timeLeft() {
+        return Stream.concat(maxWait.map(waitingSince.orElse(Duration.ZERO)::plus).stream(), untilNext.stream())
                 .min(Comparator.naturalOrder())
                 .map(limit -> limit.minus(elapsed()))
                 .map(left -> left.isNegative() ? Duration.ZERO : left);
     }
 
     private <T> CompletableFuture<T> cancellable(CompletableFuture<T> future) {
-        pending = future;
-        if (isWithdrawn()) {
+        if (!enter(new Requesting(future)) || isWithdrawn()) {
             withdraw();
             future.cancel(true);
         }
@@ -291,8 +307,9 @@ public final class StandByJob {
     }
 
     private void offer(Lease lease) {
-        synchronized (this) {
-            offered = Optional.of(lease);
+        if (!enter(new Offered(lease))) {
+            lease.closeUnused();
+            return;
         }
         backend.time()
                 .schedule(
@@ -304,14 +321,14 @@ public final class StandByJob {
     private void releaseIfUnclaimed(Lease lease) {
         Optional<Lease> unused;
         synchronized (this) {
-            unused = offered.equals(Optional.of(lease)) ? takeOffer() : Optional.empty();
+            unused = phase.equals(new Offered(lease)) ? takeOffer() : Optional.empty();
         }
         unused.ifPresent(Lease::closeUnused);
     }
 
     private synchronized Optional<Lease> takeOffer() {
-        Optional<Lease> taken = offered;
-        offered = Optional.empty();
+        Optional<Lease> taken = phase instanceof Offered offered ? Optional.of(offered.lease()) : Optional.empty();
+        enter(Plain.IDLE);
         standBys.remove(this);
         return taken;
     }
@@ -322,7 +339,7 @@ public final class StandByJob {
             return;
         }
         try {
-            scheduler.accept(this);
+            task.resume(this);
         } catch (RuntimeException refused) {
             takeOffer().ifPresent(Lease::closeUnused);
             LOG.warn("the job " + job + " no longer stands by, because its scheduler has refused it", refused);
@@ -331,15 +348,20 @@ public final class StandByJob {
 
     /** Cancels the request, and releases a grant that no call has taken. */
     void withdraw() {
-        boolean isFirst;
+        Phase last;
         synchronized (this) {
-            isFirst = !withdrawn;
-            withdrawn = true;
+            last = phase;
+            phase = Plain.WITHDRAWN;
         }
-        if (isFirst) {
-            LOG.info("this instance leaves the job " + job + " to others, because it shuts down");
+        standBys.remove(this);
+        if (last != Plain.WITHDRAWN) {
+            LOG.info("this instance leaves the job " + job + " to others, because "
+                    + (standBys.isRunning() ? "its task is cancelled" : "it shuts down"));
         }
-        pending.cancel(true);
-        takeOffer().ifPresent(Lease::closeUnused);
+        if (last instanceof Requesting requesting) {
+            requesting.request().cancel(true);
+        } else if (last instanceof Offered offered) {
+            offered.lease().closeUnused();
+        }
     }
 }

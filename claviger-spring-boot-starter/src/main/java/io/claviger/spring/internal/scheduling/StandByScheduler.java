@@ -4,7 +4,10 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.SchedulingAwareRunnable;
@@ -33,45 +36,54 @@ final class StandByScheduler implements TaskScheduler {
 
     @Override
     public @Nullable ScheduledFuture<?> schedule(Runnable task, Trigger trigger) {
-        return scheduler.schedule(wrapIfJob(task), trigger);
+        return submit(task, wrapped -> scheduler.schedule(wrapped, trigger));
     }
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, Instant startTime) {
-        return scheduler.schedule(wrapIfJob(task), startTime);
+        return submit(task, wrapped -> scheduler.schedule(wrapped, startTime));
     }
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, Instant startTime, Duration period) {
-        return scheduler.scheduleAtFixedRate(wrapIfJob(task), startTime, period);
+        return submit(task, wrapped -> scheduler.scheduleAtFixedRate(wrapped, startTime, period));
     }
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, Duration period) {
-        return scheduler.scheduleAtFixedRate(wrapIfJob(task), period);
+        return submit(task, wrapped -> scheduler.scheduleAtFixedRate(wrapped, period));
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Instant startTime, Duration delay) {
-        return scheduler.scheduleWithFixedDelay(wrapIfJob(task), startTime, delay);
+        return submit(task, wrapped -> scheduler.scheduleWithFixedDelay(wrapped, startTime, delay));
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Duration delay) {
-        return scheduler.scheduleWithFixedDelay(wrapIfJob(task), delay);
+        return submit(task, wrapped -> scheduler.scheduleWithFixedDelay(wrapped, delay));
     }
 
-    private Runnable wrapIfJob(Runnable code) {
-        return isJob.test(code) ? new ResumableTask(code, Optional.empty()) : code;
+    private <F extends @Nullable ScheduledFuture<?>> F submit(Runnable code, Function<Runnable, F> submission) {
+        if (!isJob.test(code)) {
+            return submission.apply(code);
+        }
+        AtomicReference<@Nullable Future<?>> schedule = new AtomicReference<>();
+        F submitted = submission.apply(new ResumableTask(code, schedule, Optional.empty()));
+        schedule.set(submitted);
+        return submitted;
     }
 
     /** A task of the application. It keeps its name, and the qualifier that selects its scheduler. */
     final class ResumableTask implements SchedulingAwareRunnable {
         private final Runnable code;
+        private final AtomicReference<@Nullable Future<?>> schedule;
         private final Optional<StandByJob> resumed;
 
-        private ResumableTask(Runnable code, Optional<StandByJob> resumed) {
+        private ResumableTask(
+                Runnable code, AtomicReference<@Nullable Future<?>> schedule, Optional<StandByJob> resumed) {
             this.code = code;
+            this.schedule = schedule;
             this.resumed = resumed;
         }
 
@@ -82,10 +94,16 @@ final class StandByScheduler implements TaskScheduler {
             }
         }
 
+        /** Returns whether the application has cancelled the schedule of this task. */
+        boolean isCancelled() {
+            Future<?> submitted = schedule.get();
+            return submitted != null && submitted.isCancelled();
+        }
+
         /** Runs this task once more, as soon as its scheduler has a thread. It throws if the scheduler refuses. */
         void resume(StandByJob standBy) {
             // This time has passed, whatever clock the scheduler has.
-            scheduler.schedule(new ResumableTask(code, Optional.of(standBy)), Instant.EPOCH);
+            scheduler.schedule(new ResumableTask(code, schedule, Optional.of(standBy)), Instant.EPOCH);
         }
 
         @Override

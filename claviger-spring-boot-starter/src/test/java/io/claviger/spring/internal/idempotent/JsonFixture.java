@@ -1,9 +1,7 @@
 package io.claviger.spring.internal.idempotent;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.util.HashMap;
-import java.util.Objects;
+import java.util.List;
 
 /** Gives a test one version of Jackson, and compares requests as a receipt does. */
 abstract class JsonFixture {
@@ -11,28 +9,20 @@ abstract class JsonFixture {
 
     final int version;
     Json json;
+    HiddenFields hiddenFields = new HiddenFields(List.of(), List.of());
 
     JsonFixture(int version) {
         this.version = version;
         this.json = version == 2 ? Jackson2Json.withDefaults() : Jackson3Json.withDefaults();
     }
 
-    RequestHash hashes(Object request) {
-        return RequestHasher.hash(KEY, request, json, new HashMap<>());
+    RequestHash hashOf(Object request) {
+        return new RequestHash(
+                choice -> new RequestHasher(json, new HashMap<>(), choice).hash(KEY, request), hiddenFields);
     }
 
     boolean isSame(Object first, Object retry) {
-        RequestHash written = hashes(first);
-        return hashes(retry).isOfSameRequest(RequestHash.stored(written.first(), "{}" + written.trailer()));
-    }
-
-    void assertAmountCounts(Class<?> type) {
-        assertSentValueCounts(type, "{\"amount\": N}");
-    }
-
-    void assertSentValueCounts(Class<?> type, String textWithN) {
-        Object small = Objects.requireNonNull(json.read(textWithN.replace("N", "10"), type));
-        Object large = Objects.requireNonNull(json.read(textWithN.replace("N", "9999"), type));
-        assertThat(isSame(small, large)).as(type.getSimpleName()).isFalse();
+        RequestHash written = hashOf(first);
+        return hashOf(retry).matches(written.text(), "{}" + written.trailer());
     }
 }

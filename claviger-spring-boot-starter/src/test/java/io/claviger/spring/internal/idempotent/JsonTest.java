@@ -111,17 +111,15 @@ class JsonTest extends JsonFixture {
         Type declared = generics.length == 0
                 ? type
                 : ResolvableType.forClassWithGenerics(type, generics).getType();
-        ResultCodec codec = new ResultCodec(json, declared, new MethodWarnings("a method"));
-        String stored = codec.write(result, text -> true);
+        ResultCodec codec = new ResultCodec(json, declared);
+        String stored = codec.write(result);
         Object again = codec.read(stored);
-        assertThat(json.write(again, declared, Json.Typing.ACTUAL))
-                .isEqualTo(stored)
-                .doesNotContain("s3cret");
+        assertThat(json.write(again, declared)).isEqualTo(stored).doesNotContain("s3cret");
         return again;
     }
 
     private String hash(Object request) {
-        return hashes(request).first();
+        return hashOf(request).text();
     }
 
     @Test
@@ -160,7 +158,7 @@ class JsonTest extends JsonFixture {
 
     @Test
     void aLaterClassMayAddRemoveAndAliasProperties() {
-        ResultCodec codec = new ResultCodec(json, Pet.class, new MethodWarnings("a method"));
+        ResultCodec codec = new ResultCodec(json, Pet.class);
         for (String stored : List.of("{'name':'leo'}", "{'name':'leo','age':0,'owner':'ann'}", "{'title':'leo'}")) {
             assertThat(codec.read(stored.replace('\'', '"'))).isEqualTo(new Pet("leo", 0));
         }
@@ -196,6 +194,7 @@ class JsonTest extends JsonFixture {
 
     @Test
     void O34_theHashCoversWhatAClientCanSend() {
+        hiddenFields = new HiddenFields(List.of(), List.of("id", "trace"));
         assertThat(hash(account(1, "a", "1"))).isEqualTo(hash(account(2, "a", "1")));
         assertThat(Stream.of(
                                 account(1, "a", "1"),
@@ -265,6 +264,7 @@ class JsonTest extends JsonFixture {
 
     @Test
     void O34_requestsThatLookAlikeHaveDifferentHashes() {
+        hiddenFields = new HiddenFields(List.of("password", "value"), List.of("session", "trace"));
         assertThat(hash(new Login())).isEqualTo(hash(new Login()));
         Login withPassword = new Login();
         withPassword.setPassword("a");
@@ -290,30 +290,5 @@ class JsonTest extends JsonFixture {
                 .doesNotHaveDuplicates();
         assertThatThrownBy(() -> hash(new InputStreamResource(upload.getInputStream())))
                 .hasMessageContaining("in advance");
-    }
-
-    record Booking(
-            String item,
-            @JsonIgnore long arrived,
-
-            @JsonProperty(access = JsonProperty.Access.READ_ONLY)
-            long id) {}
-
-    record Renamed(
-            @JsonProperty("what") String item, @JsonIgnore long arrived, List<Booking> parts) {}
-
-    @Test
-    void O34_theSecondHashLeavesOutOnlyWhatJacksonIgnores() {
-        assertThat(isSame(new Booking("tea", 1, 1), new Booking("tea", 2, 1))).isTrue();
-        assertThat(isSame(new Booking("tea", 1, 1), new Booking("tea", 1, 2))).isTrue();
-        assertThat(isSame(new Booking("tea", 1, 1), new Booking("rum", 1, 1))).isFalse();
-        Renamed whole = new Renamed("a", 1, List.of(new Booking("tea", 1, 1)));
-        assertThat(isSame(whole, new Renamed("a", 2, List.of(new Booking("tea", 2, 2)))))
-                .isTrue();
-        assertThat(isSame(whole, new Renamed("b", 1, whole.parts()))).isFalse();
-        assertThat(isSame(account(1, "a", "1"), account(1, "b", "1"))).isFalse();
-        assertThat(isSame(account(1, "a", "1"), account(1, "a", "2"))).isFalse();
-        assertThat(isSame(new Token("1"), new Token("2"))).isFalse();
-        assertThat(hashes(new Open(1)).trailer()).isEmpty();
     }
 }

@@ -21,23 +21,17 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.ParameterizedTypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Compares the result of a repetition with the first result itself, with both versions of Jackson. */
 @ParameterizedClass
 @ValueSource(ints = {2, 3})
-@ExtendWith(OutputCaptureExtension.class)
 class ResultsTest {
-    private static final String WARNING = "only the properties of their declared class";
 
     private final int version;
-    private final MethodWarnings warnings = new MethodWarnings("Shop.pay");
     private Json json;
 
     ResultsTest(int version) {
@@ -89,11 +83,11 @@ class ResultsTest {
     }
 
     private String stored(@Nullable Object result, Type type) {
-        return new ResultCodec(json, type, warnings).write(result, text -> text.length() < 1000);
+        return new ResultCodec(json, type).write(result);
     }
 
     private <T> @Nullable Object repeated(T result, ParameterizedTypeReference<T> type) {
-        return new ResultCodec(json, type.getType(), warnings).read(stored(result, type.getType()));
+        return new ResultCodec(json, type.getType()).read(stored(result, type.getType()));
     }
 
     private <T> void assertWhole(T result, ParameterizedTypeReference<T> type) {
@@ -101,7 +95,7 @@ class ResultsTest {
     }
 
     @Test
-    void O33_aRepetitionEqualsTheFirstResult(CapturedOutput log) {
+    void O33_aRepetitionEqualsTheFirstResult() {
         Card card = new Card("p1", 4200);
         Invoice invoice = new Invoice(
                 UUID.fromString("0f1e2d3c-4b5a-4978-8796-a5b4c3d2e1f0"),
@@ -126,7 +120,6 @@ class ResultsTest {
         assertWhole(new Page<>(List.of(invoice), 1), new ParameterizedTypeReference<Page<Invoice>>() {});
         assertWhole(Optional.of(refund), new ParameterizedTypeReference<Optional<Movement>>() {});
         assertWhole(List.of(refund), new ParameterizedTypeReference<List<Movement>>() {});
-        assertThat(log.getAll()).doesNotContain("WARN");
     }
 
     @Test
@@ -138,13 +131,44 @@ class ResultsTest {
     }
 
     @Test
-    void aSubclassThatCannotComeBackIsStoredAsDeclared_withOneWarning(CapturedOutput log) {
+    void O33_aSubclassThatCannotComeBackIsRefused() {
         Type lines = new ParameterizedTypeReference<List<Line>>() {}.getType();
         assertThat(stored(List.of(new Line(), new Marked()), lines)).isEqualTo("[{\"id\":\"\"},{\"id\":\"\"}]");
-        assertThat(log.getAll()).doesNotContain("WARN");
-        assertThat(stored(List.of(new Fee()), lines)).isEqualTo("[{\"id\":\"\"}]");
-        assertThat(stored(List.of(new Broken()), lines)).isEqualTo("[{\"id\":\"\"}]");
-        assertThat(log.getAll()).containsOnlyOnce(WARNING).contains("Shop.pay");
+        assertThatThrownBy(() -> stored(List.of(new Fee()), lines)).hasMessageContaining("@JsonTypeInfo");
+        assertThatThrownBy(() -> stored(List.of(new Broken()), lines)).hasMessageContaining("no session");
+    }
+
+    public static class Fluent {
+        public String id = "";
+        private long amount;
+        private transient long cached;
+
+        @JsonProperty
+        private String currency = "";
+
+        public long amount() {
+            return amount;
+        }
+
+        public long cached() {
+            return cached;
+        }
+
+        public String currency() {
+            return currency;
+        }
+    }
+
+    @Test
+    void O33_aFieldWhoseAccessorJacksonMissesIsRefused() {
+        ParameterizedTypeReference<Map<String, Page<Fluent>>> type = new ParameterizedTypeReference<>() {};
+        Fluent line = new Fluent();
+        line.currency = "EUR";
+        line.cached = 1;
+        Map<String, Page<Fluent>> result = Map.of("a", new Page<>(List.of(line), 1));
+        assertThat(stored(result, type.getType())).contains("EUR");
+        line.amount = 4200;
+        assertThatThrownBy(() -> stored(result, type.getType())).hasMessageContaining("amount() of Fluent");
     }
 
     /** As the generators of value classes write it. */
@@ -159,15 +183,11 @@ class ResultsTest {
     }
 
     @Test
-    void aSubclassThatComesBackIsKept_unlessItIsTooLarge(CapturedOutput log) {
+    void aSubclassThatComesBackIsKept() {
         ParameterizedTypeReference<List<Report>> reports = new ParameterizedTypeReference<>() {};
         FullReport report = new FullReport();
         report.text = "short";
         assertWhole(List.of(report), reports);
-        assertThat(log.getAll()).doesNotContain("WARN");
-        report.text = "x".repeat(1000);
-        assertThat(stored(List.of(report), reports.getType())).isEqualTo("[{\"id\":\"\"}]");
-        assertThat(log.getAll()).containsOnlyOnce(WARNING);
     }
 
     record Folder(List<Report> reports) {}
@@ -184,22 +204,21 @@ class ResultsTest {
     record Hidden(String id, @JsonIgnore @Nullable String secret) {}
 
     @Test
-    void theDocumentedLossesCauseNoWarning(CapturedOutput log) {
+    void theDocumentedLossesAreAccepted() {
         assertThat(repeated(List.of(new Hidden("a", "b")), new ParameterizedTypeReference<List<Hidden>>() {}))
                 .isEqualTo(List.of(new Hidden("a", null)));
         assertThat(repeated(Map.of("n", 1L), new ParameterizedTypeReference<Map<String, Object>>() {}))
                 .isEqualTo(Map.of("n", 1));
-        assertThat(log.getAll()).doesNotContain("WARN");
     }
 
     @Test
     void aReceiptWithOnlyTheDeclaredPropertiesIsStillRead() {
         Type type = new ParameterizedTypeReference<Optional<Movement>>() {}.getType();
-        assertThat(new ResultCodec(json, type, warnings).read("{\"type\":\"refund\"}"))
+        assertThat(new ResultCodec(json, type).read("{\"type\":\"refund\"}"))
                 .usingRecursiveComparison()
                 .isEqualTo(Optional.of(new Refund()));
         Type reports = new ParameterizedTypeReference<List<Report>>() {}.getType();
-        assertThat(new ResultCodec(json, reports, warnings).read("[{\"id\":\"\",\"removed\":1}]"))
+        assertThat(new ResultCodec(json, reports).read("[{\"id\":\"\"}]"))
                 .usingRecursiveComparison()
                 .isEqualTo(List.of(new FullReport()));
     }
@@ -238,26 +257,8 @@ class ResultsTest {
         }
     }
 
-    interface View {
-        String getId();
-    }
-
     @Test
-    void aClassThatJacksonCannotCreateIsFoundWithoutAnInstance() {
-        Type monies = new ParameterizedTypeReference<Optional<List<Money>>>() {}.getType();
-        assertThat(json.findUncreatable(monies)).contains(Money.class);
-        assertThat(json.findUncreatable(View.class)).contains(View.class);
+    void aClassThatJacksonCannotCreateIsRefused() {
         assertThatThrownBy(() -> stored(new Money(1, "EUR"), Money.class)).hasMessageContaining("Money");
-        List<Type> creatable = List.of(
-                long.class,
-                Object.class,
-                byte[].class,
-                UUID.class,
-                Invoice.class,
-                Line.class,
-                Payment.class,
-                Movement.class,
-                new ParameterizedTypeReference<Map<String, List<Payment>>>() {}.getType());
-        assertThat(creatable).allMatch(type -> json.findUncreatable(type).isEmpty());
     }
 }

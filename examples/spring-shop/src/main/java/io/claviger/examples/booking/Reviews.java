@@ -14,7 +14,7 @@ public class Reviews {
         this.database = database;
     }
 
-    @Idempotent(value = "review/{#user}/{#key}", condition = "!#key.isEmpty()")
+    @Idempotent(value = "review/{#user}/{#key}", request = "#stars", condition = "!#key.isEmpty()")
     @Transactional
     public void add(String user, String key, int stars) {
         database.sql("INSERT INTO review VALUES (?, ?)").params(user, stars).update();

@@ -1,4 +1,4 @@
-/** The shop's web service for bookings, which is the example of {@code docs/idempotency.md}. */
+/** The shop's web service for bookings, which is the example of {@code docs/exactly-once.md}. */
 @NullMarked
 package io.claviger.examples.booking;
 

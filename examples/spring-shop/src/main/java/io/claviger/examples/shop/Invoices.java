@@ -18,8 +18,8 @@ public class Invoices {
         this.database = database;
     }
 
-    @Locked(value = "invoice/{#invoice.id}", once = "{#invoice.id}", keep = "90d")
-    @Transactional(rollbackFor = Exception.class)
+    @Locked(value = "mail/{#invoice.id}", once = "{#invoice.id}", keep = "90d")
+    @Transactional
     public String send(Invoice invoice) {
         String reference = UUID.randomUUID().toString();
         database.sql("INSERT INTO mail VALUES (?, ?)")

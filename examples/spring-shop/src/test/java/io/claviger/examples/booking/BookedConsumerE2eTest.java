@@ -11,7 +11,6 @@ import java.util.Map;
 import org.apache.qpid.server.SystemLauncher;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.annotation.EnableRabbit;
@@ -21,16 +20,13 @@ import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.support.converter.JacksonJsonMessageConverter;
 import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
-/** Runs the listener of {@code docs/idempotency.md} that acknowledges by hand, on Apache Qpid's broker. */
+/** Runs the listener of {@code docs/exactly-once.md} that acknowledges by hand, on Apache Qpid's broker. */
 @Tag("full")
-@ExtendWith(OutputCaptureExtension.class)
 class BookedConsumerE2eTest {
     private static final String BROKER = """
             {"name": "broker", "modelVersion": "9.0",
@@ -46,7 +42,7 @@ class BookedConsumerE2eTest {
 
     /** With a prefetch of one, a single message without an acknowledgement would stop the listener. */
     @Test
-    void duplicatesAreAcknowledged_andHandledOnce(@TempDir Path folder, CapturedOutput log) throws Exception {
+    void duplicatesAreAcknowledged_andHandledOnce(@TempDir Path folder) throws Exception {
         int port = FreePorts.next();
         SystemLauncher broker = startBroker(folder, port);
         CachingConnectionFactory connections = new CachingConnectionFactory("127.0.0.1", port);
@@ -68,7 +64,6 @@ class BookedConsumerE2eTest {
             connections.destroy();
             broker.shutdown();
         }
-        assertThat(log.getAll()).doesNotContain("ReceiptWarnings");
     }
 
     private static SystemLauncher startBroker(Path folder, int port) throws Exception {

@@ -38,7 +38,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 
-/** The examples of {@code docs/idempotency.md}, through HTTP. */
+/** The examples of {@code docs/exactly-once.md}, through HTTP. */
 @SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT, properties = "scheduling=false")
 class BookingTest {
     @RegisterExtension

@@ -20,7 +20,7 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** The examples with Spring Integration in {@code docs/reference/spring-details.md}. */
+/** The examples with Spring Integration in {@code docs/spring.md}. */
 @Timeout(120)
 class IntegrationTest {
     @RegisterExtension

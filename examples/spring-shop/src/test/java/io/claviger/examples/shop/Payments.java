@@ -5,7 +5,7 @@ import java.util.UUID;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
 
-/** The example of {@code docs/receipts.md}. */
+/** The example of {@code docs/exactly-once.md}. */
 public class Payments {
     private final JdbcClient database;
 

@@ -1,6 +1,7 @@
 package io.claviger.lab.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -54,7 +55,7 @@ abstract class BrowserTest {
 
     @BeforeAll
     static void launch() {
-        Optional<Path> chromium = find("chromium", "chromium-browser", "google-chrome");
+        Optional<Path> chromium = chromium();
         assumeTrue(chromium.isPresent(), "skipped: there is no chromium in PATH");
         PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
         playwright = Playwright.create(
@@ -65,6 +66,10 @@ abstract class BrowserTest {
                         .setExecutablePath(chromium.get())
                         .setArgs(List.of(
                                 "--no-proxy-server", "--host-resolver-rules=MAP " + NAMED_HOST + " 127.0.0.1")));
+    }
+
+    static Optional<Path> chromium() {
+        return find("chromium", "chromium-browser", "google-chrome");
     }
 
     /** Returns the first of these programs in PATH. */
@@ -149,7 +154,7 @@ abstract class BrowserTest {
     }
 
     double number(String script) {
-        return ((Number) page.evaluate(script)).doubleValue();
+        return ((Number) requireNonNull(page.evaluate(script))).doubleValue();
     }
 
     Locator main() {

@@ -1,6 +1,7 @@
 package io.claviger.lab.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
@@ -180,8 +181,8 @@ class ConsoleE2eTest extends BrowserTest {
         assertShows(holds, "2h\u00a000m");
         Locator top = holds.locator(".mark").last();
         assertShows(top, "10,000");
-        assertThat(top.locator("span").boundingBox().x)
-                .isGreaterThan(top.boundingBox().x + top.boundingBox().width + 4);
+        assertThat(requireNonNull(top.locator("span").boundingBox()).x)
+                .isGreaterThan(requireNonNull(top.boundingBox()).x + requireNonNull(top.boundingBox()).width + 4);
         shoot("quiet");
     }
 

@@ -1,6 +1,7 @@
 package io.claviger.lab.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
@@ -13,7 +14,7 @@ import io.claviger.cli.Main;
 import io.claviger.engine.Command;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.server.TestServer;
-import io.claviger.internal.JobAndPoolNames;
+import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
@@ -95,9 +96,11 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertShows(rows.nth(0), "overdue for 1");
         assertShows(rows.nth(1), "failed, 3 attempts");
         assertThat(rows.nth(0).locator(".gauge .bar")).hasCount(30);
-        assertThat(rows.nth(2).locator(".gauge .bars")).hasAttribute("aria-label", "27 succeeded, 1 failed, 2 missed");
-        Locator bars = rows.nth(2).locator(".gauge .bar");
-        assertThat(bars.nth(3).boundingBox().height).isGreaterThan(bars.nth(0).boundingBox().height);
+        assertShows(rows.nth(2), "On web1: failed (1)");
+        assertThat(rows.nth(3).locator(".gauge .bars")).hasAttribute("aria-label", "27 succeeded, 1 failed, 2 missed");
+        Locator bars = rows.nth(3).locator(".gauge .bar");
+        assertThat(requireNonNull(bars.nth(3).boundingBox()).height)
+                .isGreaterThan(requireNonNull(bars.nth(0).boundingBox()).height);
         assertShows(rows.nth(0), "0 " + today.atOffset(ZoneOffset.UTC).getHour() + " * * *");
         assertThat(rows.nth(0).locator("td").nth(5)).hasText(Pattern.compile("3[789]\\sh\\sago"));
         assertThat(rows.nth(1).locator("td").nth(5)).hasText("2 days ago");
@@ -107,7 +110,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
                 .hasAttribute("title", day(-1).toString().replace("T", " ").replace("Z", " UTC"));
         shootAll("jobs-states");
         visit("job/invoice");
-        assertShows(main(), "3 attempts failed; the last one on web1, with status 1.");
+        assertShows(main(), "Attempt 3 failed on web1, with status 1; no retry is planned.");
         assertShows(page.locator("aside .cmd").first(), "--again --once-per '0 ");
         shootAll("jobs-failed");
         visit("jobs");
@@ -124,12 +127,23 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertFilters("All6", "Failed1", "Running1", "OK4");
     }
 
+    @Test
+    void O47_aJobThatIsOkAgainShowsItsMissedRuns() throws Exception {
+        LockClient client = client("cron", "web1");
+        client.onceAt("logs", day(3), day(2)).run(attempt -> {});
+        client.onceAt("logs", day(0), day(-1)).run(attempt -> {});
+        visit("jobs");
+        assertShows(main(), "ok, with missed runs");
+        visit("job/logs");
+        assertShows(main(), "Runs were missed or failed from " + day(2).atOffset(ZoneOffset.UTC));
+    }
+
     private void assertFilters(String... labelsWithCounts) {
         assertThat(page.locator(".chip")).hasText(labelsWithCounts);
     }
 
     @Test
-    void O15_jobsAreFilteredByState_andBothPagesExplainTheirCounts() {
+    void O15_jobsAreFilteredByState_andTheOverviewCountsThoseWithKeys() {
         LockClient client = client("cron", "web1");
         history(client, "backup", 720, "ssf");
         history(client, "archive", 95, "sss");
@@ -140,10 +154,8 @@ class ConsoleJobsE2eTest extends BrowserTest {
                                 + today.toEpochMilli()));
 
         visit("");
-        assertShows(main(), "1 job has failed");
-        assertShows(main(), "only jobs with a watched schedule");
+        assertShows(main(), "2 jobs have failed");
         visit("jobs");
-        assertShows(main(), "The Overview and the alerts leave out 1 failed job");
         page.locator(".chip").getByText("Failed").click();
         assertThat(page.locator("tbody a")).hasText(new String[] {"backup", "invoice"});
         assertFilters("All3", "Failed2", "OK1");
@@ -185,7 +197,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
 
     private static void assertIsWhollyVisible(Locator text, int width) {
         BoundingBox box = text.boundingBox();
-        assertThat(box.width).isGreaterThan(width / 2.0);
+        assertThat(requireNonNull(box).width).isGreaterThan(width / 2.0);
         assertThat(box.x + box.width).isLessThanOrEqualTo(width);
         assertThat(text.evaluate("e => e.scrollWidth <= e.clientWidth && e.scrollHeight <= e.clientHeight"))
                 .isEqualTo(true);
@@ -315,7 +327,8 @@ class ConsoleJobsE2eTest extends BrowserTest {
         Occurrence after;
         while (true) {
             before = occurrence(runs);
-            assertThat(shell(advice.replace("COMMAND", "echo repeated"))).contains("repeated");
+            assertThat(shell(requireNonNull(advice).replace("COMMAND", "echo repeated")))
+                    .contains("repeated");
             after = occurrence(runs);
             if (after.key().equals(before.key())) {
                 break;
@@ -334,7 +347,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
         visit("job/cleanup");
         Locator advice = page.locator("aside .cmd code").first();
         assertShows(advice, "claviger once forget");
-        shell(advice.textContent());
+        shell(requireNonNull(advice.textContent()));
         AtomicBoolean repeated = new AtomicBoolean();
         once.run(attempt -> repeated.set(true));
 
@@ -396,7 +409,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
         visit("job/report");
         String advice = page.locator("aside .cmd code").first().textContent();
         assertThat(advice).contains("--again --once 2");
-        shell(advice.replace("COMMAND", "true"));
+        shell(requireNonNull(advice).replace("COMMAND", "true"));
         assertThat(runs.last("report", 9)).hasSize(1).allMatch(run -> run.attempts() == 2);
     }
 }

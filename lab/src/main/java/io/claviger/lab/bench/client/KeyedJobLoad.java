@@ -61,17 +61,8 @@ public final class KeyedJobLoad implements AutoCloseable {
         } else {
             client = data.startsWith("jdbc:postgresql:")
                     ? PostgresConfig.of(pool).connect()
-                    : connectMySql(pool);
+                    : MySqlConfig.of(pool).connect();
         }
-    }
-
-    /** The base runs this class too, and lacks the option. */
-    private static LockClient connectMySql(HikariDataSource pool) {
-        MySqlConfig config = MySqlConfig.of(pool);
-        return (Boolean.getBoolean("shares")
-                        ? config.toBuilder().shareStatements(true).build()
-                        : config)
-                .connect();
     }
 
     private static HikariDataSource fullPool(String url) {

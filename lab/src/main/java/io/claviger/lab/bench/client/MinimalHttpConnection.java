@@ -11,15 +11,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * An HTTP/1.1 connection to a port on loopback, for bodies in ASCII. The JDK's clients would take more CPU time than the
- * servers that they measure. Not thread-safe.
+ * An HTTP/1.1 connection to a port on loopback, for bodies in ASCII and with one cookie. The JDK's clients would take more
+ * CPU time than the servers that they measure. Not thread-safe.
  */
 final class MinimalHttpConnection implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final String LENGTH = "content-length:";
+    private static final String COOKIE = "set-cookie:";
 
     private final Socket socket;
     private final InputStream in;
+    private String cookieHeader = "";
 
     record Response(int status, String body) {
         /** Returns the body, or fails if the status is another. */
@@ -50,7 +52,7 @@ final class MinimalHttpConnection implements AutoCloseable {
 
     void send(String method, String path, String body) {
         String request = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
-                + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+                + cookieHeader + "Content-Length: " + body.length() + "\r\n\r\n" + body;
         try {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         } catch (IOException failed) {
@@ -72,6 +74,8 @@ final class MinimalHttpConnection implements AutoCloseable {
                 chunked |= lower.equals("transfer-encoding: chunked");
                 if (lower.startsWith(LENGTH)) {
                     length = Integer.parseInt(lower.substring(LENGTH.length()).strip());
+                } else if (lower.startsWith(COOKIE)) {
+                    cookieHeader = "Cookie:" + header.substring(COOKIE.length()).split(";", 2)[0] + "\r\n";
                 }
             }
             return new Response(status, chunked ? chunks() : text(length));

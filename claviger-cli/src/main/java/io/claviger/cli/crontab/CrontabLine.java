@@ -1,0 +1,54 @@
+package io.claviger.cli.crontab;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A line of a crontab that starts a command. Immutable.
+ *
+ * @param place its file and its number
+ * @param user empty in the crontab of a user
+ * @param command the rest of the line, with its mark and any {@code %}
+ * @param variables those that the crontab sets above it
+ */
+public record CrontabLine(
+        String place, String schedule, Optional<String> user, String command, Map<String, String> variables) {
+    /** The start of a mark. */
+    public static final String MARK = "once(";
+
+    /** The longest command of a marked line. The system passes no argument of twice this length. */
+    public static final int MAX_LENGTH = 64 * 1024;
+
+    /** What {@code bin/claviger-sh} accepts. */
+    private static final Pattern MARKED =
+            Pattern.compile("(?s)once\\([ \\t]*+(?!-)([-\\w./:=@+, \\t]++)\\)[ \\t]*+(.+)");
+
+    /**
+     * The parts of a marked line.
+     *
+     * @param words the name of the job, and its options
+     * @param rest the command after the mark
+     */
+    public record Mark(List<String> words, String rest) {
+        /** Returns the name of the job. */
+        public String name() {
+            return words.get(0);
+        }
+
+        /** Returns whether an option begins with a text. */
+        public boolean has(String start) {
+            return words.stream().anyMatch(word -> word.startsWith(start));
+        }
+    }
+
+    /** Returns empty unless the command begins with a well-formed mark. */
+    public Optional<Mark> mark() {
+        Matcher found = MARKED.matcher(command);
+        return found.matches()
+                ? Optional.of(new Mark(List.of(found.group(1).split("[ \\t]+", 0)), found.group(2)))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,1 @@
+../../../../../claviger-spring-boot-starter/src/test/java/io/claviger/spring/RowComparisonTest.java
