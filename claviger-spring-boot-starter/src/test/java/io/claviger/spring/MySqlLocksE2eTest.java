@@ -12,6 +12,7 @@ import io.claviger.UnavailableException;
 import io.claviger.fence.Receipts;
 import io.claviger.fence.StaleTokenException;
 import io.claviger.fixtures.TestMySql;
+import io.claviger.kv.Entry;
 import io.claviger.mysql.MySqlSchema;
 import io.claviger.shedlock.ClavigerLockProvider;
 import io.claviger.test.TestLocks;
@@ -21,6 +22,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -172,25 +176,32 @@ class MySqlLocksE2eTest {
         assertThat(context.getBean(LockClient.class).lock("a").tryAcquire()).isPresent();
     }
 
-    @Test
-    void M10_theOptionOfADataSourceSharesStatements() {
-        server.sql(database, "SET GLOBAL log_output = 'TABLE', GLOBAL general_log = ON");
+    @ParameterizedTest
+    @CsvSource({"datasource:, 1", "datasource:?share-statements=false, 0"})
+    void M10_aBusyDataSourceSharesStatementsUnlessItsOptionForbidsThat(String url, String hasShared) {
+        sql("TRUNCATE mysql.general_log; SET GLOBAL log_output = 'TABLE', GLOBAL general_log = ON");
         try {
-            runner.withPropertyValues("claviger.url=datasource:?share-statements=true")
-                    .run(context -> IntStream.range(0, 200)
-                            .mapToObj(i -> context.getBean(LockClient.class)
-                                    .keyValues()
-                                    .getAsync("key" + i))
-                            .toList()
-                            .forEach(CompletableFuture::join));
+            runner.withPropertyValues("claviger.url=" + url)
+                    .run(context -> readInACrowd(context.getBean(LockClient.class)));
         } finally {
-            server.sql(database, "SET GLOBAL general_log = OFF");
+            sql("SET GLOBAL general_log = OFF");
         }
-        assertThat(
-                        server.sql(
-                                database,
-                                "SELECT COUNT(*) FROM mysql.general_log WHERE argument LIKE '%f.id free%SKIP LOCKED%' AND argument NOT LIKE '%general_log%'"))
-                .isNotEqualTo("0");
+        assertThat(sql("SELECT COUNT(*) > 0 FROM mysql.general_log WHERE argument LIKE '%SKIP LOCKED%'"))
+                .isEqualTo(hasShared);
+    }
+
+    /** The table is locked until all calls are made, so they queue up however fast the database is. */
+    private void readInACrowd(LockClient client) throws SQLException {
+        assertThat(client.keyValues().get("key")).isEmpty();
+        List<CompletableFuture<Optional<Entry>>> reads;
+        try (Connection other = DriverManager.getConnection(server.jdbcUrl("mariadb", database));
+                Statement statement = other.createStatement()) {
+            statement.execute("LOCK TABLES claviger WRITE");
+            reads = IntStream.range(0, 64)
+                    .mapToObj(i -> client.keyValues().getAsync("key" + i))
+                    .toList();
+        }
+        assertThat(reads).allMatch(read -> read.join().isEmpty());
     }
 
     @Test
