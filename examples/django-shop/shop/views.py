@@ -23,5 +23,5 @@ def deposit(request: HttpRequest, number: int) -> JsonResponse:
 
 
 def health(request: HttpRequest) -> JsonResponse:
-    troubled = [job.name for job in client.check_jobs() if job.needs_attention]
+    troubled = [job.name for job in client.check_jobs("interest") if job.needs_attention]
     return JsonResponse({"jobs": troubled}, status=503 if troubled else 200)

@@ -73,6 +73,19 @@ class JobInvocation:
             if has_given_up and _notes.lacks_role(failure):
                 _notes.write_start(self._context, self._name, value, ttl)
 
+    def record_failure(self, store: RecordStore, error: str, status: int, keep_ms: int | None) -> None:
+        """Records that the job could not start, unless it has a key of the caller's choice with a run (O19)."""
+        own, name, notes = self.occurrence, self._name, _notes.lock_name(self._name)
+        value = _runs.start_record(own or self.key, self._time, error=error[: _runs.MAX_TEXT_LENGTH], status=str(status))
+        if own is not None:
+            keys = _runs.start_key(name), _runs.start_key(notes)
+            _notes.replace(self._context, store, name, keys, value, _runs.retention_for_check(own, self._time))
+        elif store.get(_runs.record_key(name, self.key)) is None:
+            # If it outlasted the run that follows it, the failure would count again.
+            ttl = min(_runs.RETENTION_FOR_CHECK, math.inf if keep_ms is None else keep_ms / 1e3)
+            key = _runs.keyed_start_key(notes)
+            _notes.replace(self._context, store, name, (key, key), value, ttl)
+
     def outlasts(self, failure: ClavigerError) -> bool:
         """Returns whether to retry after a failure that came before the task began."""
         if getattr(failure, "_is_permanent", False):

@@ -30,6 +30,17 @@ def write_start(context: ProcessContext, job: str, value: bytes, ttl: float) -> 
         RecordStore(context.transport, 0).put(_runs.start_key(guard[0]), value, ttl, 0, guard)
 
 
+def replace(context: ProcessContext, store: RecordStore, job: str, keys: tuple[str, str], value: bytes, ttl: float) -> None:
+    """Writes the first key, or with only the role `lock`, the second one, which is that of a note."""
+    try:
+        store.put(keys[0], value, ttl, None, None)
+    except ClavigerError as failure:
+        if not lacks_role(failure):
+            raise
+        with _locked(context, job) as guard:
+            store.put(keys[1], value, ttl, None, guard)
+
+
 def delete_start(context: ProcessContext, job: str) -> None:
     """Deletes the note of a start. It makes one try, and ignores a failure (O12)."""
     store, key = RecordStore(context.transport, 0), _runs.start_key(lock_name(job))

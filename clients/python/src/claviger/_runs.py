@@ -17,7 +17,7 @@ from ._store import MAX_KEY_LENGTH, Record
 PREFIX = ".claviger/once/"
 _FORMAT = 1
 _STATES = ("running", "succeeded", "failed", "abandoned")
-_RETENTION_FOR_CHECK = 400 * DAY
+RETENTION_FOR_CHECK = 400 * DAY
 _MAX_DIGITS = 20
 
 PADDING = b"&padding=" + 70 * b"_"
@@ -45,6 +45,10 @@ def start_key(name: str) -> str:
     return summary_key(name) + " "
 
 
+def keyed_start_key(name: str) -> str:
+    return start_key(name) + "  "
+
+
 GAP = 6 * " "
 """Begins the last part of the key of a gap, the time in which runs were missed (O47)."""
 
@@ -59,12 +63,13 @@ def gap_record(success: Occurrence, own: Occurrence) -> bytes:
 
 def retention_for_check(newest: Occurrence, now: float) -> float:
     """Returns how long a summary or a start is kept (O13)."""
-    return min(MAX_SECONDS, _RETENTION_FOR_CHECK + max(0, newest.due - now))
+    return min(MAX_SECONDS, RETENTION_FOR_CHECK + max(0, newest.due - now))
 
 
-def start_record(own: Occurrence, time: float, **more: str) -> bytes:
-    """Returns the record of a start on this host (O19)."""
-    fields = {"format": _FORMAT, "key": own.key, **fields_of(own), "host": socket.gethostname(), "started_ms": int(1000 * time)}
+def start_record(own: Occurrence | str, time: float, **more: str) -> bytes:
+    """Returns the record of a start on this host (O19). A text is a key of the caller's choice."""
+    run = {"key": own} if isinstance(own, str) else {"key": own.key, **fields_of(own)}
+    fields = {"format": _FORMAT, **run, "host": socket.gethostname(), "started_ms": int(1000 * time)}
     return urllib.parse.urlencode({**fields, **more}).encode()
 
 

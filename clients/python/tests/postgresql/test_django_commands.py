@@ -110,7 +110,25 @@ def test_a_mistake_in_the_line_uses_no_attempt(manage, client, name):
         manage("run", "--once-per", "0 3", name, "--", "send_alerts"),
         manage("run", "--keep", "9d", name, "--", "send_alerts"),
     ]
-    assert list(map(end, calls)) == [(127, ""), *5 * [(2, "")]] and client.records.list(f".claviger/once/{name}/") == []
+    assert list(map(end, calls)) == [(127, ""), *5 * [(2, "")]]
+    assert end(manage("run", "--once", "v1", "--attempts", "1", name, "--", "send_alerts")) == (0, "sent\n")
+
+
+@pytest.mark.parametrize("when", [("--once", "v1"), ("--once-per", "day"), ("--once-per", "0 3 1 1 *")])
+def test_O19_both_checks_report_a_refused_start_until_the_job_has_run(manage, client, server, name, when):
+    refusals = [
+        (("send_alert",), (), "there is no management command 'send_alert'"),
+        (("send_alerts", "--password=tulip"), (), "send_alerts does not accept its arguments"),
+        (("send_alerts",), ("bash", "-c", '"$@" >new; exit', "-"), "would pass empty data"),
+    ]
+    for words, shell, reason in refusals:
+        assert end(manage("run", *when, name, "--", *words, shell=shell))[0] != 0
+        (job,) = client.check_jobs(name)
+        check = server.command("once", "check", name)
+        assert job.state == "failed" and reason in job.details
+        assert check.returncode != 0 and reason in check.stdout and "tulip" not in check.stdout
+    assert end(manage("run", *when, name, "--", "send_alerts")) == (0, "sent\n")
+    assert not client.check_jobs(name)[0].needs_attention
 
 
 def test_a_taken_lock_fails_or_skips(manage, client, name):

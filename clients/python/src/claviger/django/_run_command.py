@@ -16,7 +16,7 @@ import sys
 import threading
 import zoneinfo
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NoReturn
 
 from django.core.management import CommandError, call_command
 
@@ -24,6 +24,7 @@ from .. import _crontab, _django_internals, _native, _occurrences
 from .._commands.arguments import duration
 from .._errors import AttemptsExhaustedError, ClavigerError, LockBusyError, LockLostError, UnavailableError
 from .._lease import Lease
+from .._log import log
 from .._once import DEFAULT_ATTEMPTS, Once
 from .._schedulers import crontab_times
 from . import _data_output, _workers
@@ -112,11 +113,8 @@ class CommandRun:
     def _check_output(self) -> None:
         """Refuses on every host, so that the first try shows the mistake. Any other refusal would pass empty data on too."""
         if self._is_from_shell and (self._is_job or self._options["skip"]) and _data_output.stop_readers_of_data():
-            raise CommandError(
-                "not started: a host that skips the command would pass empty data on to the line's | or >."
-                " For a log, write >> or add 2>&1. Otherwise let the command write its file itself",
-                returncode=_USAGE,
-            )
+            reason = "a host that skips the command would pass empty data on to the line's | or >"
+            self._refuse(reason, "For a log, write >> or add 2>&1. Otherwise let the command write its file itself", _USAGE)
 
     def _check_options(self) -> None:
         given = {name for name, value in self._options.items() if value is not None}
@@ -134,12 +132,21 @@ class CommandRun:
         """A mistake in the line must not use up the attempts of all hosts."""
         command = _django_internals.management_command(self._name)
         if command is None:
-            raise CommandError(f"there is no management command {self._name!r}. 'manage.py help' lists them", returncode=_NOT_FOUND)
+            self._refuse(f"there is no management command {self._name!r}", "'manage.py help' lists them", _NOT_FOUND)
         try:
             command.create_parser("manage.py", self._name).parse_args(self._arguments)
         except CommandError as mistake:
             if not (self._is_from_shell and _django_internals.may_parse_its_own_arguments(command)):
-                raise CommandError(f"{self._name}: {mistake}", returncode=_USAGE) from None
+                self._refuse(f"{self._name} does not accept its arguments", str(mistake), _USAGE)
+
+    def _refuse(self, reason: str, details: str, status: int) -> NoReturn:
+        """Except at a terminal, the check learns the reason (O19). It does not get the details, which may repeat a secret argument."""
+        if self._is_job and not any(map(os.isatty, range(3))):
+            try:
+                self._job(None)._record_failed_start(reason, status)
+            except (ClavigerError, ValueError, ImportError) as failure:
+                log.warning("the check of the job %r does not know this start: %s", self._options["name"], failure)
+        raise CommandError(f"not started: {reason}. {details}", returncode=status) from None
 
     def _run_locked(self) -> None:
         options = self._options
