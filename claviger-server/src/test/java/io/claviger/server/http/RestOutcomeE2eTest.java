@@ -8,6 +8,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.InMemorySequencer;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.net.http.HttpResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,6 +75,26 @@ class RestOutcomeE2eTest {
             RestClient next = front.session();
             assertThat(next.lock("first")).isNotEmpty();
             assertThat(RestClient.errorCode(next.unlock("mute", "x"))).isEqualTo("LockDoesNotExist");
+        }
+    }
+
+    @Test
+    void aRequestGetsItsResponseWhileTheEnginesThreadHangs() throws IOException {
+        CompletableFuture<EventExecutor> thread = new CompletableFuture<>();
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        Function<EventExecutor, CommandSequencer> engine = executor -> {
+            thread.complete(executor);
+            return new InMemorySequencer(executor);
+        };
+        try (StandaloneHttpFront front = new StandaloneHttpFront(engine, false).open()) {
+            RestClient client = front.session();
+            thread.join().execute(resumed::join);
+            try {
+                assertPerhaps(client.post("/v1/lock", "{\"name\":\"late\"}"));
+            } finally {
+                resumed.complete(true);
+            }
+            assertThat(front.session().lock("late")).isNotEmpty();
         }
     }
 
