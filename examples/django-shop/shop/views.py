@@ -23,5 +23,6 @@ def deposit(request: HttpRequest, number: int) -> JsonResponse:
 
 
 def health(request: HttpRequest) -> JsonResponse:
-    troubled = [job.name for job in client.check_jobs("interest") if job.needs_attention]
+    jobs = client.check_jobs() + client.check_jobs("interest")
+    troubled = sorted({job.name for job in jobs if job.needs_attention})
     return JsonResponse({"jobs": troubled}, status=503 if troubled else 200)

@@ -131,6 +131,10 @@ def test_O19_both_checks_report_a_refused_start_until_the_job_has_run(manage, cl
     assert not client.check_jobs(name)[0].needs_attention
 
 
+def test_a_refusal_keeps_its_status_if_it_cannot_be_recorded(manage, name):
+    assert end(manage("run", "--once-per", "day", name, "--", "send_alert", CLAVIGER_URL="bogus://x")) == (127, "")
+
+
 def test_a_taken_lock_fails_or_skips(manage, client, name):
     with client.lock(name):
         assert [end(manage("run", option, name, "--", "send_alerts")) for option in ("--no-wait", "--skip")] == [(123, ""), (0, "")]

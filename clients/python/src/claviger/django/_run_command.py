@@ -18,6 +18,7 @@ import zoneinfo
 from collections.abc import Mapping
 from typing import Any, NoReturn
 
+from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
 
 from .. import _crontab, _django_internals, _native, _occurrences
@@ -144,7 +145,7 @@ class CommandRun:
         if self._is_job and not any(map(os.isatty, range(3))):
             try:
                 self._job(None)._record_failed_start(reason, status)
-            except (ClavigerError, ValueError, ImportError) as failure:
+            except (ClavigerError, ImproperlyConfigured, ValueError, ImportError) as failure:
                 log.warning("the check of the job %r does not know this start: %s", self._options["name"], failure)
         raise CommandError(f"not started: {reason}. {details}", returncode=status) from None
 
