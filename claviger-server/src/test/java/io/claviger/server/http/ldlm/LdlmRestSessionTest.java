@@ -158,15 +158,11 @@ class LdlmRestSessionTest {
     }
 
     private void lock(LdlmRestSessionRegistry sessions, LdlmRestSession owner) {
-        ApiResponse response = sessions.<LockResponse>execute(
-                        owner,
-                        (ldlmSession, reply) -> {
-                            ldlmSession.tryLock(
-                                    TryLockRequest.newBuilder().setName("a").build(), reply);
-                            return () -> {};
-                        },
-                        LdlmJsonFormatter::of,
-                        executor)
+        var submitted = sessions.<LockResponse>start(owner, (ldlmSession, reply) -> {
+            ldlmSession.tryLock(TryLockRequest.newBuilder().setName("a").build(), reply);
+            return () -> {};
+        });
+        ApiResponse response = sessions.toResponse(owner, submitted, LdlmJsonFormatter::of, executor)
                 .join();
         assertThat(response.body()).contains("\"locked\":true");
     }
