@@ -85,7 +85,7 @@ def shown(reply, exchange, ours):
 @case('REST: the original and ours give the same answers')
 def same_answers(place):
     count, differences = 0, []
-    original, ours = place.server('original'), place.server('serve')
+    original, ours = place.server('original'), place.server('ldlm-server')
     with Rest(original) as first, Rest(ours) as second, Rest(original) as third, Rest(ours) as fourth:
         name, held = fresh(), fresh()
         for holder in (third, fourth):
