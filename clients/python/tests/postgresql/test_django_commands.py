@@ -131,6 +131,14 @@ def test_O19_both_checks_report_a_refused_start_until_the_job_has_run(manage, cl
     assert not client.check_jobs(name)[0].needs_attention
 
 
+@pytest.mark.parametrize(("key", "meant"), [("daily", "day"), ("0 3 1 1 *", "0 3 1 1 *")])
+def test_O19_the_check_reports_a_schedule_that_was_passed_as_a_key(manage, client, name, key, meant):
+    assert end(manage("run", "--once", key, name, "--", "send_alerts")) == (2, "")
+    assert "never again" in client.check_jobs(name)[0].details
+    assert end(manage("run", "--once-per", meant, name, "--", "send_alerts")) == (0, "sent\n")
+    assert not client.check_jobs(name)[0].needs_attention
+
+
 def test_a_refusal_keeps_its_status_if_it_cannot_be_recorded(manage, name):
     assert end(manage("run", "--once-per", "day", name, "--", "send_alert", CLAVIGER_URL="bogus://x")) == (127, "")
 

@@ -11,6 +11,7 @@ import argparse
 import datetime
 import os
 import re
+import shlex
 import signal
 import sys
 import threading
@@ -21,7 +22,7 @@ from typing import Any, NoReturn
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
 
-from .. import _crontab, _django_internals, _native, _occurrences
+from .. import _crontab, _django_internals, _mistakes, _native, _occurrences
 from .._commands.arguments import duration
 from .._errors import AttemptsExhaustedError, ClavigerError, LockBusyError, LockLostError, UnavailableError
 from .._lease import Lease
@@ -125,6 +126,9 @@ class CommandRun:
         for option in given.intersection(_ONLY_FOR_LOCKS):
             if self._is_job:
                 raise CommandError(f"{_flag(option)} cannot be combined with --once or --once-per", returncode=_USAGE)
+        if meant := _mistakes.meant_period(self._options["once"] or ""):
+            self._options = {**self._options, "once": None, "once_per": meant}  # The job whose run the check should miss.
+            self._refuse("this key of --once would run the job once, and never again", f"Write --once-per {shlex.quote(meant)}", _USAGE)
         for text in self._options["name"], self._options["once"] or "":
             if "${" in text:
                 raise CommandError(f"{text!r} has a variable that no shell has replaced. Pass its value", returncode=_USAGE)
