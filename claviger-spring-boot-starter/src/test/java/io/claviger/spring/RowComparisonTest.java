@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -129,14 +130,24 @@ class RowComparisonTest {
 
     /** Not every version of Hibernate works with the Jackson of its Spring Boot. */
     static class LabelFormat implements FormatMapper {
+        private final AtomicInteger reads = new AtomicInteger();
+
+        /** Two texts stand for values that differ between reads: one with a generated default, and a set without an order. */
         @Override
         public <T> T fromString(CharSequence json, JavaType<T> type, WrapperOptions options) {
-            return type.getJavaTypeClass().cast(new Label());
+            Label label = new Label();
+            String text = json.toString().replace("\"", "");
+            label.text = switch (text) {
+                case "generated" -> "id " + reads.incrementAndGet();
+                case "set" -> reads.incrementAndGet() == 1 ? "a b" : "b a";
+                default -> text;
+            };
+            return type.getJavaTypeClass().cast(label);
         }
 
         @Override
         public <T> String toString(T label, JavaType<T> type, WrapperOptions options) {
-            return "{}";
+            return '"' + ((Label) label).text + '"';
         }
     }
 
@@ -251,6 +262,10 @@ class RowComparisonTest {
 
     private void voteAfter(Tickets tickets, String otherHolder) {
         tickets.inTransaction(RowComparisonTest::create);
+        readAndVoteAfter(tickets, otherHolder);
+    }
+
+    private void readAndVoteAfter(Tickets tickets, String otherHolder) {
         tickets.inTransaction(entities -> {
             entities.find(Clerk.class, 7L);
             entities.find(Ticket.class, 1L);
@@ -271,6 +286,7 @@ class RowComparisonTest {
             price          | UPDATE ticket SET approver_id = NULL
             clerk          | UPDATE ticket SET clerk_id = 7
             label          | UPDATE ticket SET label = 'urgent'
+            details        | UPDATE ticket SET details = JSON '[1]'
             due            | UPDATE ticket SET due = due + 1
             opened         | UPDATE ticket SET opened = CURRENT_TIMESTAMP
             state          | UPDATE ticket SET state = 1
@@ -295,6 +311,18 @@ class RowComparisonTest {
     void anUpdateThatLosesNothingCommits(String otherHolder) {
         desk.run(context -> {
             voteAfter(context.getBean(Tickets.class), otherHolder);
+            assertThat(votes()).isOne();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"generated", "set"})
+    void aJsonValueMayDifferBetweenReads(String text) {
+        desk.run(context -> {
+            Tickets tickets = context.getBean(Tickets.class);
+            tickets.inTransaction(RowComparisonTest::create);
+            new JdbcTemplate(pool).execute("UPDATE ticket SET details = JSON '\"" + text + "\"'");
+            readAndVoteAfter(tickets, "SELECT 1");
             assertThat(votes()).isOne();
         });
     }
