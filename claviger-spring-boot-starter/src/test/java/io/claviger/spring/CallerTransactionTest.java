@@ -60,6 +60,25 @@ class CallerTransactionTest extends WithReceipts {
     }
 
     @Test
+    void aListenerOfTheCommitFindsTheLockFree() {
+        ClavigerLockRegistry registry = new ClavigerLockRegistry(client);
+        for (Work locked : List.<Work>of(
+                () -> client.runLocked(NAME, lease -> {}), () -> registry.executeLocked(NAME, () -> {}))) {
+            CompletableFuture<Boolean> wasHeld = new CompletableFuture<>();
+            inTransaction(false, () -> {
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCompletion(int status) {
+                        wasHeld.complete(isHeld());
+                    }
+                });
+                locked.run();
+            });
+            assertThat(wasHeld).isCompletedWithValue(false);
+        }
+    }
+
+    @Test
     void aLimitEndsWithItsTask() {
         inTransaction(false, () -> {
             client.runLocked(client.limit(NAME, 2), lease -> {});

@@ -8,6 +8,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.Ordered;
 import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.ReactiveTransaction;
@@ -37,9 +38,19 @@ public final class LockTransactionBridge {
 
     /** Returns a future that completes after the transaction of this thread has ended, or now if there is none. */
     static CompletableFuture<Void> whenEnded() {
+        return whenEnded(Ordered.LOWEST_PRECEDENCE);
+    }
+
+    /** Like {@link #whenEnded()}, with a place among the transaction's other callbacks. */
+    static CompletableFuture<Void> whenEnded(int order) {
         CompletableFuture<Void> end = new CompletableFuture<>();
         if (isOpen()) {
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public int getOrder() {
+                    return order;
+                }
+
                 @Override
                 public void afterCompletion(int status) {
                     end.complete(null);
