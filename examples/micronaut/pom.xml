@@ -8,7 +8,7 @@
   <parent>
     <groupId>io.micronaut.platform</groupId>
     <artifactId>micronaut-parent</artifactId>
-    <version>4.10.1</version>
+    <version>4.10.12</version>
     <relativePath/>
   </parent>
 

@@ -14,7 +14,7 @@ def pools(work: Workspace) -> str:
     common = [
         f"org.mariadb.jdbc:mariadb-java-client:{pom_value('mariadb.version')}",
         f"com.mysql:mysql-connector-j:{pom_value('mysql.version')}",
-        "org.slf4j:slf4j-simple:2.0.17",
+        "org.slf4j:slf4j-simple:2.0.20",
     ]
     poms = {}
     for name, versions in VERSIONS.items():

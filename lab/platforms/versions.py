@@ -107,7 +107,7 @@ def write_applications(root: Path, contents: dict[str, str]) -> None:
 def resolve_class_paths(work: Workspace, root: Path, contents: dict[str, str]) -> dict[str, str]:
     """Returns the class path of each application, which begins with the folder that holds them all."""
     write_applications(root, contents)
-    work.maven(root.name, "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath", "-Dmdep.outputFile=classpath")
+    work.maven(root.name, "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath", "-Dmdep.outputFile=classpath")
     return {folder: f"{root}{os.pathsep}{(root / folder / 'classpath').read_text()}" for folder in contents}
 
 
@@ -122,7 +122,7 @@ def maven_boot_oldest(work: Workspace) -> str:
         "org.aspectj:aspectjweaver",
         "com.h2database:h2",
     ]
-    mybatis = ["org.mybatis.spring.boot:mybatis-spring-boot-starter:3.0.5", "com.h2database:h2:2.3.232", "org.slf4j:slf4j-api:2.0.17"]
+    mybatis = ["org.mybatis.spring.boot:mybatis-spring-boot-starter:3.0.5", "com.h2database:h2:2.6.260", "org.slf4j:slf4j-api:2.0.20"]
     starter = library("spring-boot-starter")
     everything = starter + library("micrometer") + library("shedlock") + "".join(map(dependency, of_boot + neighbours))
     versions = bom(f"org.springframework.boot:spring-boot-dependencies:{OLDEST['boot']}")
