@@ -244,6 +244,7 @@ class Cluster(Servers):
             "CLUSTER_FOLDER": str(self.folder / "cluster"),
             "CLUSTER_PORTS": " ".join(f"{text} {node}" for text, node in zip(self._text_ports, self._node_ports)),
             "CLUSTER_HTTP_PORTS": " ".join(map(str, self._http_ports)),
+            "CLAVIGER_INSECURE": "true",  # The nodes have no CA of their own, and listen on loopback.
         }
         run("lab/cluster", *words, variables={**variables, **self._server_variables()})
 
