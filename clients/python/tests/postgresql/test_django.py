@@ -327,10 +327,21 @@ def test_of_pytest(number):
     runs_anew()
 """
 
+MANAGE = """
+import multiprocessing
+import django.core.management
 
-@pytest.mark.parametrize("runner", [["django", "test", "--parallel", "2"], ["pytest", "-p", "claviger.testing", "-p", "no:cacheprovider"]])
+if __name__ == "__main__":
+    if django.VERSION < (6, 0):  # Its parallel tests do not work with Python's default, forkserver.
+        multiprocessing.set_start_method("fork")
+    django.core.management.execute_from_command_line()
+"""
+
+
+@pytest.mark.parametrize("runner", [["manage", "test", "--parallel", "2"], ["pytest", "-p", "claviger.testing", "-p", "no:cacheprovider"]])
 def test_each_test_has_its_own_locks_in_memory(own_database, tmp_path, runner):
     (tmp_path / "test_shop.py").write_text(TESTS)
+    (tmp_path / "manage.py").write_text(MANAGE)
     variables = {"PGHOST": "127.0.0.1", "PGPORT": str(own_database.port), "PGUSER": "test", "PGDATABASE": "postgres"}
     variables = environment(PYTHONPATH=f"{PACKAGE / 'src'}:{SHOP}", DJANGO_SETTINGS_MODULE="shop.settings", **variables)
     before = own_database.sql("SELECT last_value FROM claviger.counter")

@@ -192,7 +192,9 @@ def test_S1_a_locked_transaction_does_not_join_a_snapshot_that_is_older_than_its
             print(failure(locked(add)))
         print(failure(locked(add)), entries())
         """
-    joined, outermost = lines(django(code, "database['OPTIONS'] = {'isolation_level': 4}"))
+    # The two drivers number the levels differently.
+    options = "from django.db.backends.postgresql.psycopg_any import IsolationLevel as L; database['OPTIONS'] = {'isolation_level': L.SERIALIZABLE}"
+    joined, outermost = lines(django(code, options))
     assert joined.startswith("TransactionManagementError") and "SERIALIZABLE" in joined and outermost == "None 1"
 
 
