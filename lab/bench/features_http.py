@@ -2,8 +2,10 @@
 
 import http.client
 import json
+import math
 import sys
 import threading
+import time
 import uuid
 from typing import Any
 
@@ -13,8 +15,10 @@ _own = threading.local()
 
 
 def call(method: str, path: str, status: int, body: str | None = None) -> bytes:
-    if not hasattr(_own, "connection"):
+    # The server closes a connection that has been idle while the other interfaces had their turns.
+    if time.monotonic() - getattr(_own, "last_call", -math.inf) > 10:
         _own.connection = http.client.HTTPConnection(sys.argv[1].removeprefix("http://"))
+    _own.last_call = time.monotonic()
     _own.connection.request(method, f"/api/v1/{path}", body and body.encode(), {"Content-Type": "application/json"})
     response = _own.connection.getresponse()
     content: bytes = response.read()
