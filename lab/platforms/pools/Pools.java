@@ -100,6 +100,10 @@ public final class Pools {
                 .connectTimeout(Duration.ofSeconds(30))
                 .sessionTtl(Duration.ofMinutes(2))
                 .build();
+        // This comes first, because calls repeat alone if their shared statement meets a killed connection of the pool.
+        try (LockClient client = config.toBuilder().shareStatements(true).build().connect()) {
+            shareStatements(client);
+        }
         try (LockClient client = config.connect()) {
             Lease held = client.lock("leader").acquire();
             check(client.lock("leader").tryAcquire().isEmpty(), "a held lock is taken");
@@ -116,9 +120,6 @@ public final class Pools {
             held.renew();
             held.release();
             check(client.lock("leader").tryAcquire().isPresent(), "the client replaces a killed connection");
-        }
-        try (LockClient client = config.toBuilder().shareStatements(true).build().connect()) {
-            shareStatements(client);
         }
     }
 
