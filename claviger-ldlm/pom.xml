@@ -118,6 +118,7 @@
         <version>5.1.14</version>
         <configuration>
           <protoc>${protobuf.version}</protoc>
+          <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
           <plugins>
             <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
