@@ -25,6 +25,7 @@ final class StatementQueue<T> {
     private int idleThreads;
 
     private int extraThreads;
+    private int wakeUps;
     private boolean isClosed;
 
     /** Adds a task. Returns false if the queue is closed. */
@@ -61,18 +62,28 @@ final class StatementQueue<T> {
         idleThreads += change;
     }
 
-    /** Takes the next task for an idle thread; null if none came in time, or the queue is closed. */
+    /** Takes the next task for an idle thread; null if none came in time, after {@link #wakeIdle}, or if the queue is closed. */
     synchronized @Nullable T take(long timeoutNanos) throws InterruptedException {
         long start = System.nanoTime();
+        int earlierWakeUps = wakeUps;
         while (urgent.isEmpty() && others.isEmpty()) {
             long left = timeoutNanos - (System.nanoTime() - start);
             if (isClosed || left <= 0) {
                 return null;
             }
             TimeUnit.NANOSECONDS.timedWait(this, left);
+            if (wakeUps != earlierWakeUps) {
+                return null;
+            }
         }
         idleThreads--;
         return (urgent.isEmpty() ? others : urgent).remove();
+    }
+
+    /** Ends the wait of each thread that is in {@link #take}, without a task. */
+    synchronized void wakeIdle() {
+        wakeUps++;
+        notifyAll();
     }
 
     /** Returns the number of tasks for which there is no idle thread. */

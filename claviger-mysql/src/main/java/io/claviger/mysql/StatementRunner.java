@@ -247,16 +247,19 @@ final class StatementRunner implements AutoCloseable {
         int half = settings.source().poolSize().orElse(2 * DEFAULT_EXTRA_CONNECTIONS) / 2;
         maxExtraConnections = Math.min(half, MAX_EXTRA_CONNECTIONS);
         outage.ended();
-        connected.countDown();
         return true;
     }
 
     private void serve(MySqlConnection connection) throws InterruptedException {
         RowTable table = new RowTable(connection, Objects.requireNonNull(location), age);
+        // In this order, the first task finds this thread idle, and opens no other connection.
         queue.countIdle(1);
+        connected.countDown();
         try {
-            while (runNext(table, Long.MAX_VALUE)) {
-                // Until the connection breaks, or the client is closed.
+            while (!connection.isBroken() && !queue.isClosed()) {
+                if (!runNext(table, Long.MAX_VALUE) && !connection.isBroken() && !queue.isClosed()) {
+                    connection.inspect();
+                }
             }
         } finally {
             queue.countIdle(-1);
@@ -294,6 +297,12 @@ final class StatementRunner implements AutoCloseable {
         }
         List<StatementTask<?>> group = TaskGroup.around(task, queue, sharing.current());
         Runnable report = group.isEmpty() ? task.run(table) : SharedRun.run(group, table, outage);
+        if (table.connection().isBroken() && !settings.isBorrowed()) {
+            // The idle connections may be dead too, and a heartbeat has no time to try one after the other. So the
+            // extra
+            // ones end, and the kept one is tested. A pool tests its own.
+            queue.wakeIdle();
+        }
         // In this order, a caller's next task finds this thread idle, and starts no other.
         queue.countIdle(1);
         report.run();

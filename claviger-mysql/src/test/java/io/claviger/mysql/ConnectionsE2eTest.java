@@ -125,15 +125,21 @@ class ConnectionsE2eTest {
     }
 
     @Test
-    void M6_aHolderOutlastsAFirewallThatHasForgottenItsConnection() {
+    void M6_aHolderOutlastsAFirewallThatHasForgottenAllItsConnections() throws InterruptedException {
         try (FaultProxy proxy = FaultProxy.to(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
-                LockClient client =
-                        connect(server.url(database)
-                                        .replace(
-                                                ":" + server.port(),
-                                                ":" + proxy.address().getPort()) + "?session-ttl=9s")) {
+                LockClient client = connect(server.url(database)
+                        .replace(":" + server.port(), ":" + proxy.address().getPort()))) {
             Lease lease = client.lock("x").tryAcquire().orElseThrow();
-            await().until(() -> proxy.dropIdle(Duration.ofMillis(10)) > 0);
+            // Extra connections that open now are still there when the first heartbeat has timed out.
+            Thread.sleep(2_000);
+            await().until(() -> {
+                IntStream.range(0, 50)
+                        .mapToObj(i -> client.lock("busy" + i).tryAcquireAsync())
+                        .toList()
+                        .forEach(other -> other.join().orElseThrow().release());
+                return proxy.connections() > 1;
+            });
+            await().until(() -> proxy.dropIdle(Duration.ofMillis(300)) == proxy.connections());
             awaitHeartbeat("x");
             lease.release();
         }
