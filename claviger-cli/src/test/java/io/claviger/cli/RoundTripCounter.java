@@ -46,10 +46,7 @@ final class RoundTripCounter implements AutoCloseable {
         sockets.addAll(List.of(client, server));
         AtomicBoolean waits = new AtomicBoolean();
         start(() -> copy(client, server, bytes -> {
-            // How often a client of MySQL reads the age of its table depends on the speed of the machine.
-            if (!bytes.contains("create_time")) {
-                begun.addAndGet(waits.getAndSet(true) ? 0 : 1);
-            }
+            begun.addAndGet(waits.getAndSet(true) ? 0 : 1);
             dynamoWrites.addAndGet(DYNAMODB_WRITE.matcher(bytes).results().count());
         }));
         start(() -> copy(server, client, bytes -> answered.addAndGet(waits.getAndSet(false) ? 1 : 0)));

@@ -11,7 +11,7 @@ interface RowAccess {
     Row readToWrite(byte[] id, Duration sessionTtl) throws SQLException;
 
     /**
-     * Checks that the table of a row was not restored just now. That may take a statement, so only grants ask for it.
+     * Checks that the table of a row was not restored just now. Only grants ask for that; see {@link TableAge#accept}.
      *
      * @throws io.claviger.UnavailableException during the pause after that restore
      */

@@ -2,16 +2,20 @@ package io.claviger.mysql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.kv.Value;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,6 +115,49 @@ class PauseTest extends InVirtualDatabase {
         database.setClock(Instant.now());
         b = isNewClient ? database.open() : b;
         assertThat(secondsUntilGrant(old)).isBetween(20, 40);
+    }
+
+    @Test
+    void M3_theCheckForARestoreNeedsNoStatementOfItsOwn() {
+        List<String> statements = new CopyOnWriteArrayList<>();
+        LockClient client = database.open((connection, sql, statement) -> {
+            statements.add(sql);
+            return statement.call();
+        });
+        sql("DO SLEEP(0.3)");
+        database.stepClock(Duration.ofMillis(300));
+        statements.clear();
+        assertThat(client.lock("x").tryAcquire()).isPresent();
+        assertThat(statements).hasSize(2).first(STRING).contains("create_time");
+    }
+
+    @Test
+    void aRebuiltTableCostsAHolderNothingWhileNoOtherLockIsGranted() {
+        Lease held = a.lock("x").tryAcquire().orElseThrow();
+        CompletableFuture<Lease> standBy = b.lock("x").acquireAsync();
+        database.settle();
+        sql("DO SLEEP(1); ALTER TABLE claviger FORCE");
+        database.setClock(Instant.now());
+        database.advance(Duration.ofSeconds(16));
+        assertThat(held.isValid()).isTrue();
+
+        var unused = held.releaseAsync();
+        database.advance(Duration.ofSeconds(1));
+        assertThat(standBy).as("its grant starts the pause").isNotDone();
+        database.advance(Duration.ofSeconds(18));
+        assertThat(standBy).isDone();
+    }
+
+    @Test
+    void locksWorkBehindAProxyThatRefusesTheInformationSchema() {
+        LockClient client = database.open((connection, sql, statement) -> {
+            if (sql.contains("information_schema")) {
+                throw new SQLException("denied");
+            }
+            return statement.call();
+        });
+        sql("DO SLEEP(0.3)");
+        assertThat(client.lock("x").tryAcquire()).isPresent();
     }
 
     @ParameterizedTest

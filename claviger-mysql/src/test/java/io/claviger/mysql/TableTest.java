@@ -225,6 +225,8 @@ class TableTest extends InVirtualDatabase {
         assertThatThrownBy(() -> client.keyValues().ifHolding(lease).put("k", Value.text("lost")))
                 .isInstanceOf(NotHoldingException.class);
         assertThat(a.keyValues().get("k").orElseThrow().value()).isEqualTo(Value.text("held"));
+        // The lost row starts a pause, which the client's close would wait for.
+        database.advance(Duration.ofSeconds(20));
     }
 
     @Test
