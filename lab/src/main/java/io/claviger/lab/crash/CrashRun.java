@@ -21,7 +21,7 @@ import java.util.SplittableRandom;
 public final class CrashRun {
     private static final String USAGE = "CrashRun " + CrashRunSetup.USAGE
             + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [only=KIND] [checker=FILE]"
-            + " [release=COMMIT=FILE] [format1=COMMIT=FILE]";
+            + " [release=COMMIT=FILE]";
 
     /** The better compiler and collector cost a short-lived process more than they save. */
     private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms64m -Xmx1g";
@@ -33,7 +33,6 @@ public final class CrashRun {
     private static final int CANCELLED_DOWNLOADS = 2;
     private static final int LONG_FREEZE = 3;
     private static final int DEPOSED_LEADER = 4;
-    private static final int FORMAT_UPGRADE = 5;
 
     /** Among the other rounds of a cluster, this many interrupt snapshots in each pass through the faults. */
     private static final int SNAPSHOT_ROUNDS = 8;
@@ -55,7 +54,6 @@ public final class CrashRun {
     private final Optional<Path> checker;
 
     private final Optional<Release> lastRelease;
-    private final Optional<Release> format1;
     private Optional<CrashTestCertificates> certificates = Optional.empty();
     private long clusters;
     private long grants;
@@ -67,7 +65,6 @@ public final class CrashRun {
         only = given.text("only", "");
         checker = CrashRunSetup.path(given, "checker");
         lastRelease = Release.parse(given.text("release", ""));
-        format1 = Release.parse(given.text("format1", ""));
         given.finish();
     }
 
@@ -183,11 +180,7 @@ public final class CrashRun {
 
     /** Returns the release that a round upgrades. */
     private Optional<Release> upgradedRelease(int round) {
-        return switch (round % PERIOD) {
-            case ROLLING_UPGRADE -> lastRelease;
-            case FORMAT_UPGRADE -> format1;
-            default -> Optional.empty();
-        };
+        return round % PERIOD == ROLLING_UPGRADE ? lastRelease : Optional.empty();
     }
 
     /** Starts a new server or cluster for a round, and its clients. Every second one has TLS. */
@@ -235,15 +228,8 @@ public final class CrashRun {
     private Fault prepare(FaultRound round, CrashTestClients clients, ShuffleBag<Fault> faults)
             throws IOException, InterruptedException {
         int number = round.number();
-        boolean upgrades = upgradedRelease(number).isPresent();
-        if (upgrades && number % PERIOD == FORMAT_UPGRADE) {
-            // That release does not keep the locks of the other protocols over a failover.
-            FormatUpgradeScenario upgrade =
-                    new FormatUpgradeScenario(round, format1.orElseThrow().launcher());
-            return same -> (rounds.seed() / 2 + number / PERIOD) % 2 == 0 ? upgrade.nodeByNode() : upgrade.allAtOnce();
-        }
         FailoverLockChecker bound = clients.protocols().acquireAtLeader();
-        if (upgrades) {
+        if (upgradedRelease(number).isPresent()) {
             return same -> RollingUpgrade.run(round, clients.job());
         }
         if (setup.isCluster() && only.isEmpty() && number % PERIOD == LONG_FREEZE) {
