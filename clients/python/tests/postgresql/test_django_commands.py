@@ -237,6 +237,33 @@ def test_S7_work_that_does_not_stop_ends_with_its_process(manage, name, options,
     assert end(manage("run", *options, "--grace", "0.1s", name, "--", "send_alerts", "--code", code))[0] == status
 
 
+def test_S7_the_interrupt_reaches_the_main_thread_while_it_blocks(manage, name):
+    # A signal for the whole process would go to the thread that accepts it.
+    code = """signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+other = lambda: (signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGTERM]), time.sleep(600))
+threading.Thread(target=other, daemon=True).start()
+while signal.SIGTERM not in signal.sigpending(): time.sleep(0.01)
+print('main')"""
+    assert end(manage("run", "--at-most", "2s", name, "--", "send_alerts", "--code", code)) == (124, "sent\nmain\n")
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
+@pytest.mark.parametrize(("stop", "trap", "status"), [("revoke", "", 122), ("terminate", "", 143), ("terminate", "trap '' TERM; ", 143)])
+def test_S7_the_programs_of_an_interrupted_command_end_before_it(manage, server, name, stop, trap, status):
+    script = trap + "sh -c 'echo started; sleep 600; echo next step'; echo next step"
+    code = f"import subprocess; multiprocessing.get_context('spawn').Lock(); subprocess.run({script!r}, shell=True)"
+    run = manage("run", "--grace", "0.5s" if trap else "10m", name, "--", "send_alerts", "--code", code)
+    assert [run.stdout.readline(), run.stdout.readline()] == ["sent\n", "started\n"]
+    server.revoke(name) if stop == "revoke" else run.terminate()
+    assert end(run) == (status, "")  # An orphan would keep the pipe open.
+
+
+def test_the_logger_of_an_interrupted_command_gets_its_last_line(manage, name):
+    run = manage("run", "--at-most", "2s", name, "--", "send_alerts", *SLEEPS, shell=("bash", "-c", 'exec "$@" 2> >(cat)', "-"))
+    status, output = end(run)
+    assert status == 124 and "CommandError: lost the lock" in output
+
+
 def test_only_old_receipts_are_trimmed(django):
     code = """
         import datetime

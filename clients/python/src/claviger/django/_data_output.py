@@ -14,6 +14,7 @@ import stat
 from pathlib import Path
 
 from .. import _native
+from ._descendants import status
 
 _SHELLS = r"(sh|ash|bash|dash|ksh|mksh|zsh|yash|fish|csh|tcsh|busybox)[-.\d]*"
 _LOG_PROGRAMS = r"logger|mail|mailx|ts|systemd-cat"
@@ -63,11 +64,11 @@ class _Process:
         return stat.S_ISREG(file.st_mode) and file.st_nlink > 0 and not self._flags(_OUTPUT) & os.O_APPEND
 
     def children(self) -> list[_Process]:
-        parents = ((each.name, _status(each)[1:2]) for each in Path("/proc").glob("[0-9]*"))
+        parents = ((each.name, status(each)[1:2]) for each in Path("/proc").glob("[0-9]*"))
         return [_Process(int(pid)) for pid, parent in parents if parent == [str(self.pid)]]
 
     def is_running(self) -> bool:
-        return _status(self._folder)[:1] not in ([], ["Z"])
+        return status(self._folder)[:1] not in ([], ["Z"])
 
     def stop(self) -> None:
         """Ends a script before its children, or it would go on with its next step."""
@@ -81,14 +82,6 @@ class _Process:
                     _native.sleep(_POLL_INTERVAL)
         for child in children:
             child.stop()
-
-
-def _status(folder: Path) -> list[str]:
-    """Returns the fields that follow the name of a process: its state, its parent, and so on."""
-    try:
-        return (folder / "stat").read_bytes().rpartition(b")")[2].decode().split()
-    except OSError:
-        return []
 
 
 def stop_readers_of_data() -> bool:

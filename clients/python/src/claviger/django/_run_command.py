@@ -2,7 +2,8 @@
 
 The lock lasts until the command's threads and its processes of `multiprocessing` have ended, except for daemons. After
 SIGINT or SIGTERM, the command may take as long as it needs, but threads and processes that outlive it get only the time
-of `--grace`. Through `call_command`, the process belongs to the caller, so `run` neither waits for threads nor exits.
+of `--grace`. So do the programs that it has started, which first get SIGTERM. Through `call_command`, the process
+belongs to the caller, so `run` neither waits for threads nor exits.
 """
 
 from __future__ import annotations
@@ -31,7 +32,8 @@ from .._once import DEFAULT_ATTEMPTS, Once
 from .._schedulers import crontab_times
 from . import _data_output, _workers
 from ._client import client
-from ._signals import SignalWatch, Stopped
+from ._descendants import Descendants
+from ._signals import SignalWatch, Stopped, terminate_main_thread
 
 _USAGE, _NOT_RECORDED, _EXHAUSTED, _LOST, _NOT_GRANTED, _TIME_LIMIT, _UNAVAILABLE, _NOT_FOUND = 2, 120, 121, 122, 123, 124, 125, 127
 _STATUSES = """Exit status: that of COMMAND, or 120 success not recorded, 121 no attempt left, 122 lock lost, 123 not granted,
@@ -89,8 +91,8 @@ class CommandRun:
         self._name, *self._arguments = words[1:] if words[0] == "--" else words
         self._lease: Lease | None = None
         self._is_running = self._has_finished = False
-        # The signal of a loss can come late.
-        self._signals = SignalWatch(lambda: self._is_running or self._lease is None or not self._lease.lost)
+        self._signals = SignalWatch(self._prepare_stop)
+        self._descendants = Descendants()
         self._pid, self._earlier_workers = os.getpid(), _workers.running()
 
     def run(self) -> None:
@@ -223,6 +225,9 @@ class CommandRun:
                 if interruption is not None or self._signals.received():
                     self._kill_after_grace()
                 _workers.wait_as_at_exit(self._earlier_workers)
+                if self._signals.received():
+                    self._kill_after_grace()
+                    self._descendants.terminate()
                 break
             except BaseException as failure:
                 if interruption is not None:
@@ -241,7 +246,14 @@ class CommandRun:
         if self._is_running:
             if self._is_from_shell:
                 self._kill_after_grace()
-            os.kill(os.getpid(), signal.SIGTERM)
+                self._descendants.find()
+            terminate_main_thread()
+
+    def _prepare_stop(self) -> bool:
+        """Returns whether a SIGTERM stops the run. That of a loss can come late."""
+        if self._is_running and self._is_from_shell:
+            self._descendants.find()
+        return self._is_running or self._lease is None or not self._lease.lost
 
     def _kill_after_grace(self) -> None:
         def kill_unless_ended() -> None:
@@ -255,6 +267,7 @@ class CommandRun:
         """Only the end of the process stops a thread. A release would have to precede it, so the lock ends with its ttl."""
         error = self._error_for(Stopped())
         try:
+            self._descendants.kill()
             _workers.kill_processes()
             os.write(2, f"CommandError: {error}. {self._name} has not ended within --grace, and is killed\n".encode())
         finally:

@@ -5,8 +5,10 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
+import sys
 import threading
 from collections.abc import Callable, Iterator
+from typing import cast
 
 _PIPE_BYTES = 65_536
 
@@ -70,6 +72,14 @@ class SignalWatch:
         self._undo.callback(signal.set_wakeup_fd, -1)
         self._undo.callback(setattr, self, "_pipe", None)
         self._pipe = reader
+
+
+def terminate_main_thread() -> None:
+    """Sends SIGTERM. If another thread received it, the main one would stay in its blocking call."""
+    if sys.platform == "win32":
+        os.kill(os.getpid(), signal.SIGTERM)
+    else:
+        signal.pthread_kill(cast("int", threading.main_thread().ident), signal.SIGTERM)
 
 
 def _before_fork() -> None:
