@@ -115,7 +115,9 @@ public final class DoctorCommand extends CliCommand {
             serve.parseArgs(arguments);
             ServeCommand command = serve.getCommand();
             ServerConfig config = command.config();
-            if (config.dataDirectory().filter(DoctorCommand::isOfAnotherUser).isPresent()) {
+            if (config.dataDirectory()
+                    .filter(directory -> isOfAnotherUser(directory, command.secretFiles()))
+                    .isPresent()) {
                 findings.skipped(
                         "The server on this host has another user. To check it as well, run this command as its user");
                 return;
@@ -142,9 +144,12 @@ public final class DoctorCommand extends CliCommand {
         return Character.toUpperCase(message.charAt(0)) + message.substring(1);
     }
 
-    private static boolean isOfAnotherUser(Path directory) {
-        // Also true if this user cannot even see whether the directory exists.
-        return !Files.notExists(directory) && !Files.isWritable(directory);
+    /** The default directory depends on the user, so one who has never run the server finds none. */
+    private boolean isOfAnotherUser(Path directory, List<Path> secrets) {
+        return Files.notExists(directory)
+                ? file.isEmpty()
+                        && secrets.stream().anyMatch(secret -> Files.exists(secret) && !Files.isReadable(secret))
+                : !Files.isWritable(directory);
     }
 
     private static void checkSecrets(List<Path> files, FindingsPrinter findings) {
