@@ -77,7 +77,8 @@ final class MySqlServer {
     }
 
     void dump(Path file) throws IOException, InterruptedException {
-        run("sh", "-c", client("mariadb-dump") + " --single-transaction test >\"$0\"", file.toString());
+        // A client may write a record between the creation of a table and the insertion of its rows.
+        run("sh", "-c", client("mariadb-dump") + " --single-transaction --replace test >\"$0\"", file.toString());
     }
 
     void restore(Path file) throws IOException, InterruptedException {
