@@ -68,7 +68,7 @@ class CallerTransactionTest extends WithReceipts {
             inTransaction(false, () -> {
                 TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                     @Override
-                    public void afterCompletion(int status) {
+                    public void afterCommit() {
                         wasHeld.complete(isHeld());
                     }
                 });

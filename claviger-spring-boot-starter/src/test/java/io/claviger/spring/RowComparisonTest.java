@@ -132,14 +132,15 @@ class RowComparisonTest {
     static class LabelFormat implements FormatMapper {
         private final AtomicInteger reads = new AtomicInteger();
 
-        /** Two texts stand for values that differ between reads: one with a generated default, and a set without an order. */
+        /** Three texts stand for values that differ between reads: two with generated defaults, and a set without an order. */
         @Override
         public <T> T fromString(CharSequence json, JavaType<T> type, WrapperOptions options) {
             Label label = new Label();
             String text = json.toString().replace("\"", "");
             label.text = switch (text) {
                 case "generated" -> "id " + reads.incrementAndGet();
-                case "set" -> reads.incrementAndGet() == 1 ? "a b" : "b a";
+                case "set" -> reads.incrementAndGet() == 1 ? "[a,b]" : "[b,a]";
+                case "time" -> "at " + System.currentTimeMillis();
                 default -> text;
             };
             return type.getJavaTypeClass().cast(label);
@@ -316,7 +317,7 @@ class RowComparisonTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"generated", "set"})
+    @ValueSource(strings = {"generated", "set", "time"})
     void aJsonValueMayDifferBetweenReads(String text) {
         desk.run(context -> {
             Tickets tickets = context.getBean(Tickets.class);
@@ -324,6 +325,18 @@ class RowComparisonTest {
             new JdbcTemplate(pool).execute("UPDATE ticket SET details = JSON '\"" + text + "\"'");
             readAndVoteAfter(tickets, "SELECT 1");
             assertThat(votes()).isOne();
+        });
+    }
+
+    @Test
+    void aJsonValueIsStaleIfTwoOfItsFieldsHaveSwappedTheirValues() {
+        desk.run(context -> {
+            Tickets tickets = context.getBean(Tickets.class);
+            tickets.inTransaction(RowComparisonTest::create);
+            new JdbcTemplate(pool).execute("UPDATE ticket SET details = JSON '\"{free:3,sold:2}\"'");
+            assertThatThrownBy(
+                            () -> readAndVoteAfter(tickets, "UPDATE ticket SET details = JSON '\"{free:2,sold:3}\"'"))
+                    .hasMessageContaining("details");
         });
     }
 

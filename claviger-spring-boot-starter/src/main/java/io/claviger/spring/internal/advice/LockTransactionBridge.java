@@ -38,17 +38,24 @@ public final class LockTransactionBridge {
 
     /** Returns a future that completes after the transaction of this thread has ended, or now if there is none. */
     static CompletableFuture<Void> whenEnded() {
-        return whenEnded(Ordered.LOWEST_PRECEDENCE);
+        return whenEnded(/* isBeforeCallbacks= */ false);
     }
 
-    /** Like {@link #whenEnded()}, with a place among the transaction's other callbacks. */
-    static CompletableFuture<Void> whenEnded(int order) {
+    /** Like {@link #whenEnded()}, either before or after the transaction's other callbacks. */
+    static CompletableFuture<Void> whenEnded(boolean isBeforeCallbacks) {
         CompletableFuture<Void> end = new CompletableFuture<>();
         if (isOpen()) {
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public int getOrder() {
-                    return order;
+                    return isBeforeCallbacks ? Ordered.HIGHEST_PRECEDENCE : Ordered.LOWEST_PRECEDENCE;
+                }
+
+                @Override
+                public void afterCommit() {
+                    if (isBeforeCallbacks) {
+                        end.complete(null);
+                    }
                 }
 
                 @Override

@@ -3,7 +3,6 @@ package io.claviger.spring.internal.advice;
 import io.claviger.internal.holds.CallerTransaction;
 import io.claviger.spring.internal.method.OptionalLibraries;
 import java.util.concurrent.CompletableFuture;
-import org.springframework.core.Ordered;
 
 /** Shows Spring's transaction to {@code runLocked} and to the jobs of the Java API. */
 public final class SpringTransaction implements CallerTransaction {
@@ -23,7 +22,7 @@ public final class SpringTransaction implements CallerTransaction {
     @Override
     public CompletableFuture<Void> whenEnded() {
         // A listener of the commit may start work that tries the same lock.
-        return LockTransactionBridge.whenEnded(Ordered.HIGHEST_PRECEDENCE);
+        return LockTransactionBridge.whenEnded(/* isBeforeCallbacks= */ true);
     }
 
     @Override
