@@ -229,7 +229,11 @@ final class Lanes {
         /** Does a whole step. {@code sent} must precede the read, because leases count from it (SPEC S7). */
         private List<Runnable> readAndWrite(RowAccess table, List<LaneMember> live, SendTime sent) throws SQLException {
             boolean isHeartbeat = live.stream().anyMatch(member -> member.heartbeatInNanos() <= 0);
-            Row read = table.readToWrite(id, sessionTtl);
+            // A waiter's grant is mostly made by the release before it, and not by its own poll.
+            boolean mayGrant = live.stream()
+                    .anyMatch(
+                            member -> member.kind() == Kind.RELEASE || (member.kind() == Kind.REQUEST && !isTroubled));
+            Row read = table.readToWrite(id, sessionTtl, mayGrant);
             if (newest != null && read.isBehind(newest)) {
                 table.requestPause();
                 newest = null;

@@ -21,8 +21,11 @@ record MySqlSettings(
         return source instanceof ConnectionSource.Borrowed;
     }
 
-    /** Returns how long a statement may take. A heartbeat that hangs this long leaves time for another on a new connection. */
+    /**
+     * Returns how long a statement may take. A heartbeat that hangs leaves time for another on a new connection, although
+     * Java waits as long again when it closes a silent connection with TLS 1.3.
+     */
     int statementTimeoutMillis() {
-        return (int) Math.min(MAX_STATEMENT_MILLIS, Math.max(MIN_STATEMENT_MILLIS, sessionTtl.toMillis() / 3));
+        return (int) Math.min(MAX_STATEMENT_MILLIS, Math.max(MIN_STATEMENT_MILLIS, sessionTtl.toMillis() / 6));
     }
 }

@@ -8,10 +8,19 @@ interface RowAccess {
     Row read(byte[] id) throws SQLException;
 
     /** Reads a row for a client that may write it, as {@link ControlRow#requireNoPause} checks. */
-    Row readToWrite(byte[] id, Duration sessionTtl) throws SQLException;
+    default Row readToWrite(byte[] id, Duration sessionTtl) throws SQLException {
+        return readToWrite(id, sessionTtl, /* mayGrant= */ false);
+    }
 
     /**
-     * Checks that the table of a row was not restored just now. Only grants ask for that; see {@link TableAge#accept}.
+     * Like {@link #readToWrite(byte[], Duration)}.
+     *
+     * @param mayGrant whether a grant is likely to follow. The read then spares {@link #requireNoRestore} its statement
+     */
+    Row readToWrite(byte[] id, Duration sessionTtl, boolean mayGrant) throws SQLException;
+
+    /**
+     * Checks that the table of a row was not restored just now. That may take a statement. Only grants ask for it; see {@link TableAge#accept}.
      *
      * @throws io.claviger.UnavailableException during the pause after that restore
      */

@@ -124,11 +124,14 @@ class ConnectionsE2eTest {
         assertThat(failed.getAsLong() - failedBefore).isLessThanOrEqualTo(denied.getAsLong() - deniedBefore + 1);
     }
 
-    @Test
-    void M6_aHolderOutlastsAFirewallThatHasForgottenAllItsConnections() throws InterruptedException {
-        try (FaultProxy proxy = FaultProxy.to(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
-                LockClient client = connect(server.url(database)
-                        .replace(":" + server.port(), ":" + proxy.address().getPort()))) {
+    /** MySQL has TLS 1.3 by default, with which a silent connection also blocks its close. */
+    @ParameterizedTest
+    @ValueSource(strings = {"mariadb", "mysql"})
+    void M6_aHolderOutlastsAFirewallThatHasForgottenAllItsConnections(String kind) throws InterruptedException {
+        try (TestMySql own = TestMySql.start(kind, Map.of());
+                FaultProxy proxy = FaultProxy.to(new InetSocketAddress(InetAddress.getLoopbackAddress(), own.port()));
+                LockClient client = connect(own.url(own.newDatabase(MySqlSchema.sql()))
+                        .replace(":" + own.port(), ":" + proxy.address().getPort()))) {
             Lease lease = client.lock("x").tryAcquire().orElseThrow();
             // Extra connections that open now are still there when the first heartbeat has timed out.
             Thread.sleep(2_000);
@@ -140,7 +143,10 @@ class ConnectionsE2eTest {
                 return proxy.connections() > 1;
             });
             await().until(() -> proxy.dropIdle(Duration.ofMillis(300)) == proxy.connections());
-            awaitHeartbeat("x");
+            // That is the length of its session.
+            await().during(Duration.ofSeconds(15))
+                    .pollInterval(Duration.ofMillis(100))
+                    .until(lease::isValid);
             lease.release();
         }
     }

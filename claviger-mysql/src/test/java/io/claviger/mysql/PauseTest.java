@@ -132,6 +132,38 @@ class PauseTest extends InVirtualDatabase {
     }
 
     @Test
+    void M3_aReadThatWasDelayedAcrossARestoreGrantsNothing() {
+        AtomicBoolean delays = new AtomicBoolean();
+        b = database.open((connection, sql, statement) -> {
+            if (delays.getAndSet(false)) {
+                sql("DO SLEEP(1); CREATE TABLE dump LIKE claviger; DROP TABLE claviger; RENAME TABLE dump TO claviger");
+                database.setClock(Instant.now());
+            }
+            return statement.call();
+        });
+        Lease old = a.lock("x").tryAcquire().orElseThrow();
+        delays.set(true);
+        assertThat(secondsUntilGrant(old)).isBetween(20, 40);
+    }
+
+    @Test
+    void aWaiterDoesNotReadTheAgeOfTheTable() {
+        List<String> statements = new CopyOnWriteArrayList<>();
+        LockClient client = database.open((connection, sql, statement) -> {
+            statements.add(sql);
+            return statement.call();
+        });
+        assertThat(a.lock("x").tryAcquire()).isPresent();
+        CompletableFuture<Lease> next = client.lock("x").acquireAsync();
+        database.settle();
+        sql("DO SLEEP(0.3)");
+        statements.clear();
+        database.advance(Duration.ofSeconds(1));
+        assertThat(next).isNotDone();
+        assertThat(statements).isNotEmpty().noneMatch(sql -> sql.contains("create_time"));
+    }
+
+    @Test
     void aRebuiltTableCostsAHolderNothingWhileNoOtherLockIsGranted() {
         Lease held = a.lock("x").tryAcquire().orElseThrow();
         CompletableFuture<Lease> standBy = b.lock("x").acquireAsync();
