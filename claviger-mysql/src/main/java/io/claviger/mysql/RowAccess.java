@@ -20,7 +20,8 @@ interface RowAccess {
     Row readToWrite(byte[] id, Duration sessionTtl, boolean mayGrant) throws SQLException;
 
     /**
-     * Checks that the table of a row was not restored just now. That may take a statement. Only grants ask for it; see {@link TableAge#accept}.
+     * Checks that the table of a row was not restored just now. That may take a statement. Only grants ask
+     * for it; see {@link TableAge#accept}.
      *
      * @throws io.claviger.UnavailableException during the pause after that restore
      */

@@ -299,8 +299,7 @@ final class StatementRunner implements AutoCloseable {
         Runnable report = group.isEmpty() ? task.run(table) : SharedRun.run(group, table, outage);
         if (table.connection().isBroken() && !settings.isBorrowed()) {
             // The idle connections may be dead too, and a heartbeat has no time to try one after the other. So the
-            // extra
-            // ones end, and the kept one is tested. A pool tests its own.
+            // extra ones end, and the kept one is tested. A pool tests its own.
             queue.wakeIdle();
         }
         // In this order, a caller's next task finds this thread idle, and starts no other.
