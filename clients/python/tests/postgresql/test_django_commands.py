@@ -258,6 +258,30 @@ def test_S7_the_programs_of_an_interrupted_command_end_before_it(manage, server,
     assert end(run) == (status, "")  # An orphan would keep the pipe open.
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
+@pytest.mark.parametrize(
+    "work",
+    [
+        "pool = multiprocessing.get_context('fork').Pool(2); print('started', flush=True); pool.map(time.sleep, [600])",
+        "signal.signal(signal.SIGTERM, lambda *_: sys.exit(1)); subprocess.run('(echo started; sleep 600) | cat', shell=True)",
+        "subprocess.run('(echo started; sleep 600) | cat', shell=True, env={'PATH': os.defpath})",
+        "subprocess.run('trap \"\" TERM; (echo started; sleep 600) | cat', shell=True)",
+    ],
+)
+def test_a_terminated_command_leaves_neither_a_process_nor_its_lock(manage, client, name, work):
+    run = manage("run", name, "--", "send_alerts", "--code", "import subprocess; " + work)
+    assert [run.stdout.readline(), run.stdout.readline()] == ["sent\n", "started\n"]
+    run.terminate()
+    assert "is killed" not in run.communicate(timeout=LIMIT)[1] and run.returncode != 0
+    assert not client.lock(name).locked()
+
+
+def test_S7_a_time_limit_interrupts_a_command_under_gevent(manage, name, tmp_path):
+    (tmp_path / "sitecustomize.py").write_text("from gevent import monkey; monkey.patch_all()")
+    code = "try: time.sleep(600)\nfinally: print(time.sleep.__module__)"
+    assert end(manage("run", "--at-most", "2s", name, "--", "send_alerts", "--code", code)) == (124, "sent\ngevent.hub\n")
+
+
 def test_the_logger_of_an_interrupted_command_gets_its_last_line(manage, name):
     run = manage("run", "--at-most", "2s", name, "--", "send_alerts", *SLEEPS, shell=("bash", "-c", 'exec "$@" 2> >(cat)', "-"))
     status, output = end(run)

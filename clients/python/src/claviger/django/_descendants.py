@@ -8,6 +8,7 @@ import re
 import signal
 import sys
 import time
+import uuid
 from pathlib import Path
 
 from .. import _native
@@ -16,6 +17,7 @@ from .._task_endings import POLL_INTERVAL
 _STATE, _PARENT, _START = 0, 1, 19
 # They serve `multiprocessing` until this process ends, and then clean up after it.
 _HELPERS = rb"\.(resource_tracker|forkserver) import "
+_TIME_TO_DIE = 1.0
 
 
 def status(folder: Path) -> list[str]:
@@ -31,37 +33,52 @@ class Descendants:
 
     def __init__(self) -> None:
         self._since = int(time.clock_gettime(time.CLOCK_BOOTTIME) * os.sysconf("SC_CLK_TCK")) if sys.platform == "linux" else 0
+        self._mark = f"_CLAVIGER_RUN_{uuid.uuid4().hex}"
         self._known: list[tuple[str, str]] = []  # The id and the start of each.
 
+    def mark(self) -> None:
+        """Lets later programs inherit a variable, which shows them even after their parent has ended."""
+        os.environ[self._mark] = "1"
+
     def find(self) -> list[int]:
-        """Returns those that run, each before its children.
+        """Returns those that run.
 
-        Call it before an interrupt too. `subprocess.run` then kills only its own child, and nothing leads to the orphans.
+        Call it before an interrupt too. `subprocess.run` then kills only its own child, whose orphans may lack the mark.
         """
-        table = {each.name: fields for each in Path("/proc").glob("[0-9]*") if (fields := status(each)) and fields[_STATE] != "Z"}
         own = str(os.getpid())
-        found = [own, *(pid for pid, start in self._known if pid in table and table[pid][_START] == start)]
+        table = {each.name: status(each) for each in Path("/proc").glob("[0-9]*")}
+        table = {pid: its for pid, its in table.items() if its and its[_STATE] != "Z" and int(its[_START]) >= self._since and pid != own}
+        found = [own, *(pid for pid, its in table.items() if (pid, its[_START]) in self._known or self._mark.encode() in _read(pid, "environ"))]
         for parent in found:  # The list grows meanwhile.
-            found += [pid for pid, its in table.items() if its[_PARENT] == parent and int(its[_START]) >= self._since and pid not in found]
+            found += [pid for pid, its in table.items() if its[_PARENT] == parent and pid not in found]
         self._known = [(pid, table[pid][_START]) for pid in found[1:]]
-        return [int(pid) for pid in found[1:] if not _is_helper(pid)]
+        return [int(pid) for pid in found[1:] if not (table[pid][_PARENT] == own and re.search(_HELPERS, _read(pid, "cmdline")))]
 
-    def terminate(self) -> None:
-        """Blocks until all have ended."""
-        for pid in self.find():
-            with contextlib.suppress(OSError):
-                os.kill(pid, signal.SIGTERM)
-        while self.find():
-            _native.sleep(POLL_INTERVAL)
+    def stop(self, deadline: float) -> None:
+        """Sends SIGTERM, and SIGKILL at a time of `time.monotonic`. Blocks until all have ended, or have outlasted that too."""
+        self._send("SIGTERM")
+        self._wait(deadline)
+        self.kill()
+        self._wait(time.monotonic() + _TIME_TO_DIE)
 
     def kill(self) -> None:
-        for pid in self.find():
-            with contextlib.suppress(OSError):
-                os.kill(pid, signal.SIGKILL)
+        self._send("SIGKILL")
+
+    def _send(self, name: str) -> None:
+        """Freezes all first, so that no script begins its next step, and no stage of a pipeline sees the end of its input."""
+        processes = self.find()
+        for each in "SIGSTOP", name, "SIGCONT":
+            for pid in processes:
+                with contextlib.suppress(OSError):
+                    os.kill(pid, signal.Signals[each])
+
+    def _wait(self, deadline: float) -> None:
+        while self.find() and time.monotonic() < deadline:
+            _native.sleep(POLL_INTERVAL)
 
 
-def _is_helper(pid: str) -> bool:
+def _read(pid: str, name: str) -> bytes:
     try:
-        return re.search(_HELPERS, Path("/proc", pid, "cmdline").read_bytes()) is not None
+        return Path("/proc", pid, name).read_bytes()
     except OSError:
-        return False
+        return b""

@@ -2,8 +2,8 @@
 
 The lock lasts until the command's threads and its processes of `multiprocessing` have ended, except for daemons. After
 SIGINT or SIGTERM, the command may take as long as it needs, but threads and processes that outlive it get only the time
-of `--grace`. So do the programs that it has started, which first get SIGTERM. Through `call_command`, the process
-belongs to the caller, so `run` neither waits for threads nor exits.
+of `--grace`. Within that time, the programs that it has started get SIGTERM after the others have ended. Through
+`call_command`, the process belongs to the caller, so `run` neither waits for threads, nor stops programs, nor exits.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import shlex
 import signal
 import sys
 import threading
+import time
 import zoneinfo
 from collections.abc import Mapping
 from typing import Any, NoReturn
@@ -33,7 +34,7 @@ from .._schedulers import crontab_times
 from . import _data_output, _workers
 from ._client import client
 from ._descendants import Descendants
-from ._signals import SignalWatch, Stopped, terminate_main_thread
+from ._signals import SignalWatch, Stopped
 
 _USAGE, _NOT_RECORDED, _EXHAUSTED, _LOST, _NOT_GRANTED, _TIME_LIMIT, _UNAVAILABLE, _NOT_FOUND = 2, 120, 121, 122, 123, 124, 125, 127
 _STATUSES = """Exit status: that of COMMAND, or 120 success not recorded, 121 no attempt left, 122 lock lost, 123 not granted,
@@ -90,7 +91,8 @@ class CommandRun:
         words = options["words"]
         self._name, *self._arguments = words[1:] if words[0] == "--" else words
         self._lease: Lease | None = None
-        self._is_running = self._has_finished = False
+        self._is_running = self._has_finished = self._has_only_programs = False
+        self._end_of_grace: float | None = None
         self._signals = SignalWatch(self._prepare_stop)
         self._descendants = Descendants()
         self._pid, self._earlier_workers = os.getpid(), _workers.running()
@@ -188,7 +190,8 @@ class CommandRun:
         self._lease, self._is_running = lease, True
         try:
             if threading.current_thread() is threading.main_thread():
-                lease.on_lost(self._interrupt)
+                # Under gevent, the callback runs in the main thread, and would get the interrupt itself.
+                lease.on_lost(lambda _: _native.start_thread(self._interrupt, ()))
             try:
                 self._execute()
             finally:
@@ -211,6 +214,7 @@ class CommandRun:
         if not self._is_from_shell:
             call_command(self._name, *self._arguments, **self._outputs)
             return
+        self._descendants.mark()
         try:
             _django_internals.run_from_shell(self._name, self._arguments)
         except CommandError as failure:  # It has got --traceback, which Django does not know for this command.
@@ -225,9 +229,8 @@ class CommandRun:
                 if interruption is not None or self._signals.received():
                     self._kill_after_grace()
                 _workers.wait_as_at_exit(self._earlier_workers)
-                if self._signals.received():
-                    self._kill_after_grace()
-                    self._descendants.terminate()
+                if self._end_of_grace is not None or self._signals.received():
+                    self._stop_programs()
                 break
             except BaseException as failure:
                 if interruption is not None:
@@ -236,18 +239,26 @@ class CommandRun:
         if interruption is not None:
             raise interruption
 
+    def _stop_programs(self) -> None:
+        deadline = self._kill_after_grace()
+        self._descendants.find()
+        _workers.end_processes()
+        self._has_only_programs = True
+        self._descendants.stop(deadline)
+
     def _finish(self) -> None:
         """A command that has caught the interrupt, or handled the signal itself, may have done only a part of its work."""
         if self._signals.received():
             raise Stopped
         self._has_finished = True
 
-    def _interrupt(self, _: Lease) -> None:
+    def _interrupt(self) -> None:
         if self._is_running:
             if self._is_from_shell:
                 self._kill_after_grace()
                 self._descendants.find()
-            terminate_main_thread()
+            if self._is_running:  # The search takes a while.
+                self._signals.interrupt()
 
     def _prepare_stop(self) -> bool:
         """Returns whether a SIGTERM stops the run. That of a loss can come late."""
@@ -255,13 +266,18 @@ class CommandRun:
             self._descendants.find()
         return self._is_running or self._lease is None or not self._lease.lost
 
-    def _kill_after_grace(self) -> None:
+    def _kill_after_grace(self) -> float:
+        """Returns the end of the grace, which begins at the first call."""
+
         def kill_unless_ended() -> None:
             _native.sleep(self._options["grace"])
-            if self._is_running:
+            if self._is_running and not self._has_only_programs:
                 self._kill()
 
-        _native.start_thread(kill_unless_ended, ())
+        if self._end_of_grace is None:
+            self._end_of_grace = time.monotonic() + self._options["grace"]
+            _native.start_thread(kill_unless_ended, ())
+        return self._end_of_grace
 
     def _kill(self) -> None:
         """Only the end of the process stops a thread. A release would have to precede it, so the lock ends with its ttl."""

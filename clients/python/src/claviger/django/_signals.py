@@ -8,7 +8,8 @@ import signal
 import sys
 import threading
 from collections.abc import Callable, Iterator
-from typing import cast
+
+from .. import _native
 
 _PIPE_BYTES = 65_536
 
@@ -31,6 +32,7 @@ class SignalWatch:
         self._received: int | None = None
         self._pipe: int | None = None
         self._undo = contextlib.ExitStack()
+        self._thread = _native.thread_id()
 
     @contextlib.contextmanager
     def watching(self) -> Iterator[None]:
@@ -49,6 +51,13 @@ class SignalWatch:
             with contextlib.suppress(BlockingIOError):
                 self._received = next((each for each in os.read(self._pipe, _PIPE_BYTES) if each in (signal.SIGTERM, signal.SIGINT)), None)
         return self._received
+
+    def interrupt(self) -> None:
+        """Sends SIGTERM to the thread that has made this watch. If another one received it, a blocking call would go on."""
+        if sys.platform == "win32":
+            os.kill(os.getpid(), signal.SIGTERM)
+        else:
+            signal.pthread_kill(self._thread, signal.SIGTERM)
 
     def _stop(self, number: int, _: object) -> None:
         self._received = self._received or number
@@ -72,14 +81,6 @@ class SignalWatch:
         self._undo.callback(signal.set_wakeup_fd, -1)
         self._undo.callback(setattr, self, "_pipe", None)
         self._pipe = reader
-
-
-def terminate_main_thread() -> None:
-    """Sends SIGTERM. If another thread received it, the main one would stay in its blocking call."""
-    if sys.platform == "win32":
-        os.kill(os.getpid(), signal.SIGTERM)
-    else:
-        signal.pthread_kill(cast("int", threading.main_thread().ident), signal.SIGTERM)
 
 
 def _before_fork() -> None:

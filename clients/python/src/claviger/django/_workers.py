@@ -31,9 +31,14 @@ def wait_as_at_exit(earlier: set[object]) -> None:
         internals._shutdown()
     finally:
         internals._SHUTTING_DOWN = False  # Otherwise the client would not wait out an outage to record the success.
-    cast("Any", multiprocessing.util)._exit_function()
+    end_processes()
     while not running() <= earlier:
         time.sleep(POLL_INTERVAL)
+
+
+def end_processes() -> None:
+    """Closes the pools, ends the daemons and waits for the others. A pool would replace a worker that something else has ended."""
+    cast("Any", multiprocessing.util)._exit_function()
 
 
 def kill_processes() -> None:
