@@ -148,7 +148,7 @@ public final class DoctorCommand extends CliCommand {
     private boolean isOfAnotherUser(Path directory, List<Path> secrets) {
         return Files.notExists(directory)
                 ? file.isEmpty()
-                        && secrets.stream().anyMatch(secret -> Files.exists(secret) && !Files.isReadable(secret))
+                        && secrets.stream().anyMatch(secret -> !Files.notExists(secret) && !Files.isReadable(secret))
                 : !Files.isWritable(directory);
     }
 
