@@ -54,8 +54,9 @@ final class TableAge {
      * @param now the server's time of the read
      * @param sentNanos {@link System#nanoTime} before the read
      */
-    void record(long seconds, long now, long sentNanos) {
-        if (seconds != 0) {
+    synchronized void record(long seconds, long now, long sentNanos) {
+        // Another connection may have brought a later reading meanwhile.
+        if (seconds != 0 && (last.created() == UNKNOWN || sentNanos - last.sentNanos() > 0)) {
             last = new Reading(seconds * ControlRow.MICROS_PER_SECOND, now, sentNanos);
         }
     }

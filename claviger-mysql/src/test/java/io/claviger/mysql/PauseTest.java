@@ -147,6 +147,25 @@ class PauseTest extends InVirtualDatabase {
     }
 
     @Test
+    void M3_aWaiterPausesAlthoughTheDumpOverwritesItsRequestForThePause() {
+        LockClient waiter = database.open(
+                (connection, sql, statement) -> sql.contains("SET server_id = NULL") ? 0 : statement.call());
+        sql("DO SLEEP(1)");
+        database.setClock(Instant.now().plusSeconds(20));
+        Lease old = a.lock("x").tryAcquire().orElseThrow();
+        CompletableFuture<Lease> next = waiter.lock("x").acquireAsync();
+        database.settle();
+        sql("CREATE TABLE dump LIKE claviger; DROP TABLE claviger; RENAME TABLE dump TO claviger");
+        // By the server's clock, the waiter's last check is still fresh at its next poll.
+        database.stepClock(Duration.ofMillis(-250));
+        database.jump(Duration.ofMillis(250));
+        assertThat(next).isNotDone();
+        assertThat(old.isValid()).isTrue();
+        database.advance(Duration.ofSeconds(40));
+        assertThat(next).isDone();
+    }
+
+    @Test
     void aWaiterDoesNotReadTheAgeOfTheTable() {
         List<String> statements = new CopyOnWriteArrayList<>();
         LockClient client = database.open((connection, sql, statement) -> {
