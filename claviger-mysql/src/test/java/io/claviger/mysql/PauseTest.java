@@ -208,6 +208,8 @@ class PauseTest extends InVirtualDatabase {
             return statement.call();
         });
         sql("DO SLEEP(0.3)");
+        // This server does not flush. Without the age of its table, the client pauses after the server's start.
+        database.stepClock(Duration.ofMinutes(1));
         assertThat(client.lock("x").tryAcquire()).isPresent();
     }
 
