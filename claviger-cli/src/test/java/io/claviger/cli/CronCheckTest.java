@@ -77,11 +77,11 @@ class CronCheckTest {
                                 + "@reboot once(boot --once v1) ./boot.sh\n"
                                 + "0 * * * * find /tmp -name 'once(*)' -delete")
                         .getBytes(StandardCharsets.ISO_8859_1));
-        Files.writeString(folder.resolve("cron.d/shop"), SHELL + "0 4 * * * nobody  once(sync) ./sync.sh\n");
+        Files.writeString(folder.resolve("cron.d/shop"), SHELL + "0 4 * * * daemon  once(sync) ./sync.sh\n");
         Files.writeString(folder.resolve("cron.d/shop.dpkg-old"), "0 5 * * * root once(sync) ./old.sh\n");
         assertThat(claviger(0, "cron check"))
                 .contains("crontab:6  once: report, next at ", "crontab:9  once: backup", "once: boot, for the key v1")
-                .contains("crontab:11  on every host: find", "run this check as nobody")
+                .contains("crontab:11  on every host: find", "run this check as daemon")
                 .hasLineCount(6);
         assertThat(claviger(0, "once check --json"))
                 .contains("0 10 * * sat,sun; 30 8 * * mon-fri", "0 0 * * *")
