@@ -156,13 +156,21 @@ class PauseTest extends InVirtualDatabase {
         CompletableFuture<Lease> next = waiter.lock("x").acquireAsync();
         database.settle();
         sql("CREATE TABLE dump LIKE claviger; DROP TABLE claviger; RENAME TABLE dump TO claviger");
-        // By the server's clock, the waiter's last check is still fresh at its next poll.
-        database.stepClock(Duration.ofMillis(-250));
         database.jump(Duration.ofMillis(250));
         assertThat(next).isNotDone();
         assertThat(old.isValid()).isTrue();
         database.advance(Duration.ofSeconds(40));
         assertThat(next).isDone();
+    }
+
+    @Test
+    void M3_aClientThatHasJustBeenGrantedALockNoticesARestore() {
+        sql("DO SLEEP(1); CREATE TABLE dump LIKE claviger");
+        database.setClock(Instant.now().plusSeconds(10));
+        Lease old = a.lock("x").tryAcquire().orElseThrow();
+        assertThat(b.lock("y").tryAcquire()).isPresent();
+        sql("RENAME TABLE claviger TO lost, dump TO claviger");
+        assertThat(secondsUntilGrant(old)).isBetween(15, 31);
     }
 
     @Test
