@@ -29,8 +29,12 @@ final class Lanes {
     /** The number of free rows that a client remembers. */
     private static final int MAX_FREE_ROWS = 256;
 
-    /** A row without waiters, after a step. Its time is that of the last read. */
-    private record KnownRow(Row row, SendTime read) {}
+    /**
+     * A row without waiters, after a step. Its time is that of the last read.
+     *
+     * @param isChecked whether that read has passed {@link RowAccess#requireNoRestore}, so that a grant may rely on it
+     */
+    private record KnownRow(Row row, SendTime read, boolean isChecked) {}
 
     private final StatementRunner runner;
     private final TimeSource time;
@@ -218,8 +222,9 @@ final class Lanes {
                 Step guess = new Step(new LockRow(previous.row()), previous.read(), /* isHeartbeat= */ false);
                 List<Runnable> results = advance(live, guess);
                 // Only a write shows that the row is still the same.
-                if (guess.row().isChanged()) {
-                    write(table, guess, live);
+                if (guess.row().isChanged()
+                        && (previous.isChecked() || !guess.row().hasGranted())) {
+                    write(table, guess, live, previous.isChecked());
                     return results;
                 }
             }
@@ -242,10 +247,11 @@ final class Lanes {
             newest = read;
             Step step = new Step(new LockRow(read), sent, isHeartbeat);
             List<Runnable> results = advance(live, step);
-            if (step.row().hasGranted()) {
+            boolean needsCheck = step.row().hasGranted();
+            if (needsCheck) {
                 table.requireNoRestore(read, sessionTtl);
             }
-            write(table, step, live);
+            write(table, step, live, needsCheck);
             return results;
         }
 
@@ -253,14 +259,14 @@ final class Lanes {
             return live.stream().map(member -> member.advance(step)).toList();
         }
 
-        private void write(RowAccess table, Step step, List<LaneMember> live) throws SQLException {
+        private void write(RowAccess table, Step step, List<LaneMember> live, boolean isChecked) throws SQLException {
             LockRow row = step.row();
             boolean hasWaiters = row.machine().waiterCount() > 0;
             row.setChanged(row.isChanged() || hasUnconfirmedWrite);
             isTroubled = hasWaiters;
             Row written = row.write(table, failed -> writeFailed(failed, row.read(), live));
             newest = written;
-            known = hasWaiters ? null : new KnownRow(written, step.sent());
+            known = hasWaiters ? null : new KnownRow(written, step.sent(), isChecked);
             hasUnconfirmedWrite = false;
         }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
@@ -171,6 +172,17 @@ class PauseTest extends InVirtualDatabase {
         assertThat(b.lock("y").tryAcquire()).isPresent();
         sql("RENAME TABLE claviger TO lost, dump TO claviger");
         assertThat(secondsUntilGrant(old)).isBetween(15, 31);
+    }
+
+    @Test
+    void M3_aGrantDoesNotReuseTheUncheckedReadOfARestoredTable() {
+        String usedTicket = a.lock("x").tryAcquire().orElseThrow().handOff();
+        Lease old = a.adopt(usedTicket);
+        sql("DO SLEEP(1); CREATE TABLE dump LIKE claviger; DROP TABLE claviger; RENAME TABLE dump TO claviger");
+        database.setClock(Instant.now());
+        assertThatThrownBy(() -> b.adopt(usedTicket)).isInstanceOf(ClavigerException.class);
+        database.settle();
+        assertThat(secondsUntilGrant(old)).isBetween(20, 40);
     }
 
     @Test
