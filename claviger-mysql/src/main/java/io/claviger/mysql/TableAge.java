@@ -4,8 +4,9 @@ package io.claviger.mysql;
  * When the table {@code claviger} was created, as a client has last accepted it. A restored dump has a new table with old
  * content, and a new table cannot have lost anything in an earlier crash (SPEC M3). Thread-safe.
  *
- * <p>A grant relies only on a read that was checked against this time. A read that is likely to lead to a grant brings it
- * along, so it costs no round trip. Other reads leave it out, because the server needs longer for it than for a row.
+ * <p>A grant relies only on a read that was checked against this time. Shared reads, and those that are likely to lead to
+ * a grant, bring it along, so it costs no round trip. Others leave it out, because the server needs longer for it than for
+ * a row.
  */
 final class TableAge {
     /** The time of a table whose age the database does not tell. */
