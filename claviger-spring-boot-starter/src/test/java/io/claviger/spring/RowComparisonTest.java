@@ -136,10 +136,10 @@ class RowComparisonTest {
         @Override
         public <T> T fromString(CharSequence json, JavaType<T> type, WrapperOptions options) {
             Label label = new Label();
-            String text = json.toString().replace("\"", "");
+            String text = json.toString().replaceAll("^\"|\"$", "");
             label.text = switch (text) {
                 case "generated" -> "id " + reads.incrementAndGet();
-                case "set" -> reads.incrementAndGet() == 1 ? "[a,b]" : "[b,a]";
+                case "set", "[8,9]" -> reads.incrementAndGet() <= 2 ? "[8,9]" : "[9,8]";
                 case "time" -> "at " + System.currentTimeMillis();
                 default -> text;
             };
@@ -148,7 +148,8 @@ class RowComparisonTest {
 
         @Override
         public <T> String toString(T label, JavaType<T> type, WrapperOptions options) {
-            return '"' + ((Label) label).text + '"';
+            String text = ((Label) label).text;
+            return text.startsWith("[") ? text : '"' + text + '"';
         }
     }
 
@@ -328,15 +329,29 @@ class RowComparisonTest {
         });
     }
 
+    private void voteAfterChangeOfJson(Tickets tickets, String read, String stored) {
+        tickets.inTransaction(RowComparisonTest::create);
+        new JdbcTemplate(pool).execute("UPDATE ticket SET details = JSON '" + read + "'");
+        readAndVoteAfter(tickets, "UPDATE ticket SET details = JSON '" + stored + "'");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            [{"free":3,"sold":2}]             | [{"free":2,"sold":3}]
+            [1,2]                             | [2,1]
+            [{"id":1,"n":3},{"id":2,"n":5}]   | [{"id":1,"n":5},{"id":2,"n":3}]
+            """)
+    void aJsonValueIsStaleIfItsPartsHaveMoved(String read, String stored) {
+        desk.run(context -> assertThatThrownBy(
+                        () -> voteAfterChangeOfJson(context.getBean(Tickets.class), read, stored))
+                .hasMessageContaining("details"));
+    }
+
     @Test
-    void aJsonValueIsStaleIfTwoOfItsFieldsHaveSwappedTheirValues() {
+    void aDatabaseMaySortTheKeysOfAJsonValue() {
         desk.run(context -> {
-            Tickets tickets = context.getBean(Tickets.class);
-            tickets.inTransaction(RowComparisonTest::create);
-            new JdbcTemplate(pool).execute("UPDATE ticket SET details = JSON '\"{free:3,sold:2}\"'");
-            assertThatThrownBy(
-                            () -> readAndVoteAfter(tickets, "UPDATE ticket SET details = JSON '\"{free:2,sold:3}\"'"))
-                    .hasMessageContaining("details");
+            voteAfterChangeOfJson(context.getBean(Tickets.class), "[{\"b\":1,\"a\":2}]", "[{\"a\":2,\"b\":1}]");
+            assertThat(votes()).isOne();
         });
     }
 
