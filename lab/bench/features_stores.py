@@ -1,13 +1,14 @@
 """The stores of lab/bench/features. Each is behind a relay that counts round trips."""
 
 import contextlib
+import functools
 import os
 import re
 import socket
 import subprocess
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -108,8 +109,8 @@ def postgresql(claviger: Path, folder: Path) -> Iterator[Store]:
 
 
 @contextlib.contextmanager
-def mariadb(claviger: Path, folder: Path) -> Iterator[Store]:
-    with _database("mariadb", folder) as (pid, port):
+def _mysql(kind: str, claviger: Path, folder: Path) -> Iterator[Store]:
+    with _database(kind, folder) as (pid, port):
         sql = "CREATE DATABASE IF NOT EXISTS test; USE test;\n" + _output(claviger, "schema", "--mysql")
         _output("mariadb", "--no-defaults", "-h", "127.0.0.1", "-P", str(port), "-u", "root", text=sql)
         relay = Relay(port)
@@ -128,4 +129,10 @@ def dynamodb(claviger: Path, _: Path) -> Iterator[Store]:
         yield Store(process.pid, [relay], f"dynamodb:locks?endpoint=http://{relay.address}")
 
 
-STORES = {"server": server, "postgresql": postgresql, "mariadb": mariadb, "dynamodb": dynamodb}
+STORES: dict[str, Callable[[Path, Path], contextlib.AbstractContextManager[Store]]] = {
+    "server": server,
+    "postgresql": postgresql,
+    "mariadb": functools.partial(_mysql, "mariadb"),
+    "mysql": functools.partial(_mysql, "mysql"),
+    "dynamodb": dynamodb,
+}
