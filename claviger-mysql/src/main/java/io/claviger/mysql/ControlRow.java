@@ -13,7 +13,7 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The row of {@code claviger_control}, with the server's clock and id. Each read returns it beside its rows.
+ * The row of {@code claviger_control}, with the server's clock and id. A read returns it beside its rows.
  *
  * <p>A database can lack grants that it has confirmed. Then no client writes until every session has expired (SPEC M3).
  * This pause has three causes:
@@ -109,6 +109,15 @@ record ControlRow(
 
     /** Returns this row for tables that were created at another time. */
     ControlRow withCreated(long time) {
+        return with(now, time);
+    }
+
+    /** Returns this row for a read at a later time. */
+    ControlRow withNow(long time) {
+        return with(time, created);
+    }
+
+    private ControlRow with(long now, long created) {
         return new ControlRow(
                 now,
                 serverId,
@@ -119,7 +128,7 @@ record ControlRow(
                 pauseSeconds,
                 storedTime,
                 unflushedStart,
-                time);
+                created);
     }
 
     /** Returns whether the row names the server that has returned it, or all servers are equal. */

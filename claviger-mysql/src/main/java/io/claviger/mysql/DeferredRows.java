@@ -27,7 +27,7 @@ final class DeferredRows implements RowAccess {
     }
 
     @Override
-    public Row readToWrite(byte[] id, Duration sessionTtl, boolean mayGrant) throws SQLException {
+    public Row readToWrite(byte[] id, Duration sessionTtl) throws SQLException {
         Row row = read(id);
         table.requireNoPause(row.control(), sessionTtl);
         return row;

@@ -36,9 +36,15 @@ final class Lanes {
      */
     private record KnownRow(Row row, SendTime read, boolean isChecked) {}
 
+    /** What must precede a grant; see {@link RowAccess#requireNoRestore}. */
+    private interface RestoreCheck {
+        void run() throws SQLException;
+    }
+
     private final StatementRunner runner;
     private final TimeSource time;
     private final Duration sessionTtl;
+    private final Witness witness;
 
     /** Guarded by this, like the fields below and the members and the schedule of each lane. */
     private final Map<String, Lane> lanes = new HashMap<>();
@@ -52,6 +58,7 @@ final class Lanes {
         this.runner = runner;
         this.time = time;
         this.sessionTtl = sessionTtl;
+        this.witness = new Witness(time);
     }
 
     /**
@@ -146,6 +153,7 @@ final class Lanes {
             this.name = name;
             this.id = LockRow.id(name);
             this.known = freeRows.remove(name);
+            witness.forget(id);
         }
 
         /** Returns the members that are not done, in their order within a step. */
@@ -182,6 +190,10 @@ final class Lanes {
             KnownRow last = known;
             if (lanes.remove(name, this) && last != null && last.row().state() == null) {
                 freeRows.put(name, last);
+                // A checked row has had a grant, so its stamp is from this client.
+                if (last.isChecked()) {
+                    witness.freed(last.row(), last.read());
+                }
                 if (freeRows.size() > MAX_FREE_ROWS) {
                     freeRows.remove(freeRows.keySet().iterator().next());
                 }
@@ -200,7 +212,10 @@ final class Lanes {
             List<LaneMember> live = beginStep();
             known = null;
             SendTime sent = SendTime.now(time);
-            return rows -> readAndWrite(rows, live, sent);
+            return rows -> {
+                Row read = rows.readToWrite(id, sessionTtl);
+                return step(rows, read, live, sent, () -> rows.requireNoRestore(read, sessionTtl));
+            };
         }
 
         private List<LaneMember> beginStep() {
@@ -228,28 +243,43 @@ final class Lanes {
                     return results;
                 }
             }
-            return readAndWrite(table, live, SendTime.now(time));
+            return readAndWrite(table, live);
         }
 
-        /** Does a whole step. {@code sent} must precede the read, because leases count from it (SPEC S7). */
-        private List<Runnable> readAndWrite(RowAccess table, List<LaneMember> live, SendTime sent) throws SQLException {
-            boolean isHeartbeat = live.stream().anyMatch(member -> member.heartbeatInNanos() <= 0);
+        private List<Runnable> readAndWrite(RowTable table, List<LaneMember> live) throws SQLException {
+            SendTime sent = SendTime.now(time);
             // A waiter's grant is mostly made by the release before it, and not by its own poll.
             boolean mayGrant = live.stream()
                     .anyMatch(
                             member -> member.kind() == Kind.RELEASE || (member.kind() == Kind.REQUEST && !isTroubled));
+            Optional<Row> witnessed = mayGrant ? witness.read(table, id) : Optional.empty();
+            if (witnessed.isPresent()) {
+                return step(table, witnessed.get(), live, sent, () -> {});
+            }
+            Optional<Witness.Freed> candidate = witness.candidate();
             Row read = table.readToWrite(id, sessionTtl, mayGrant);
+            return step(table, read, live, sent, () -> {
+                table.requireNoRestore(read, sessionTtl);
+                candidate.ifPresent(freed -> witness.checked(freed, read.control()));
+            });
+        }
+
+        /** Does the rest of a step. {@code sent} must precede the read, because leases count from it (SPEC S7). */
+        private List<Runnable> step(RowAccess table, Row read, List<LaneMember> live, SendTime sent, RestoreCheck check)
+                throws SQLException {
             if (newest != null && read.isBehind(newest)) {
+                witness.rest();
                 table.requestPause();
                 newest = null;
                 throw new MySqlErrorClassifier.ConflictException(); // The repetition meets the pause.
             }
             newest = read;
+            boolean isHeartbeat = live.stream().anyMatch(member -> member.heartbeatInNanos() <= 0);
             Step step = new Step(new LockRow(read), sent, isHeartbeat);
             List<Runnable> results = advance(live, step);
             boolean needsCheck = step.row().hasGranted();
             if (needsCheck) {
-                table.requireNoRestore(read, sessionTtl);
+                check.run();
             }
             write(table, step, live, needsCheck);
             return results;

@@ -8,16 +8,7 @@ interface RowAccess {
     Row read(byte[] id) throws SQLException;
 
     /** Reads a row for a client that may write it, as {@link ControlRow#requireNoPause} checks. */
-    default Row readToWrite(byte[] id, Duration sessionTtl) throws SQLException {
-        return readToWrite(id, sessionTtl, /* mayGrant= */ false);
-    }
-
-    /**
-     * Like {@link #readToWrite(byte[], Duration)}.
-     *
-     * @param mayGrant whether a grant is likely to follow. The read then spares {@link #requireNoRestore} its statement
-     */
-    Row readToWrite(byte[] id, Duration sessionTtl, boolean mayGrant) throws SQLException;
+    Row readToWrite(byte[] id, Duration sessionTtl) throws SQLException;
 
     /**
      * Checks that the table of a row was not restored just now. That may take a statement. Only grants ask

@@ -6,7 +6,7 @@ package io.claviger.mysql;
  *
  * <p>A grant relies only on a read that was checked against this time. Shared reads, and those that are likely to lead to
  * a grant, bring it along, so it costs no round trip. Others leave it out, because the server needs longer for it than for
- * a row.
+ * a row. The grants of a busy client share the check through a {@link Witness}.
  */
 final class TableAge {
     /** The time of a table whose age the database does not tell. */
@@ -14,7 +14,7 @@ final class TableAge {
 
     /**
      * A join with the column {@code y}, the time in seconds. Its parameter is the database. SQL firewalls accept {@code
-     * information_schema} here, but not in the subquery of a column.
+     * information_schema} here, but not in the subquery of a column. Without the limit, MariaDB opens all tables.
      */
     static final String JOIN = " LEFT JOIN (SELECT UNIX_TIMESTAMP(create_time) y FROM information_schema.tables"
             + " WHERE table_schema = ? AND table_name = 'claviger' LIMIT 1) o ON TRUE";

@@ -9,6 +9,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.client.RemoteAdmin;
 import io.claviger.kv.Value;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -183,6 +184,28 @@ class PauseTest extends InVirtualDatabase {
         assertThatThrownBy(() -> b.adopt(usedTicket)).isInstanceOf(ClavigerException.class);
         database.settle();
         assertThat(secondsUntilGrant(old)).isBetween(20, 40);
+    }
+
+    @Test
+    void M3_anAdministratorsUnlockGrantsNothingInARestoredTable() {
+        sql("DO SLEEP(1)");
+        database.setClock(Instant.now().plusSeconds(15));
+        assertThat(a.lock("x").tryAcquire()).isPresent();
+        CompletableFuture<Lease> next = b.lock("x").acquireAsync();
+        database.settle();
+        MySqlConfig config = database.config(database.source())
+                .connectTimeout(Duration.ofSeconds(3))
+                .build();
+        try (RemoteAdmin admin = config.connectAdmin()) {
+            String stamp = sql("SELECT stamp FROM claviger");
+            sql("CREATE TABLE dump LIKE claviger; INSERT INTO dump SELECT * FROM claviger;"
+                    + " RENAME TABLE claviger TO lost, dump TO claviger");
+            assertThatThrownBy(() -> admin.unlock("x", RemoteAdmin.Grants.all(), RemoteAdmin.Urgency.NOW))
+                    .hasMessageContaining("the locks pause");
+            assertThat(sql("SELECT stamp FROM claviger")).isEqualTo(stamp);
+        }
+        database.advance(Duration.ofSeconds(32));
+        assertThat(next).isDone();
     }
 
     @Test
