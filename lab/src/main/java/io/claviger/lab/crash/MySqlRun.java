@@ -372,6 +372,10 @@ public final class MySqlRun {
             server().crash();
             server().restart();
             server().sql("SET GLOBAL innodb_flush_log_at_trx_commit = 0");
+            if (settings.database().equals("mysql")) {
+                // MySQL soon hands its log to the operating system in any case, so only a power failure would lose it.
+                server().sql("DELETE FROM test.claviger WHERE id = 'L" + missingName() + "'");
+            }
             relay.route(servers.writable());
         });
         server().sql("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
@@ -390,7 +394,7 @@ public final class MySqlRun {
      */
     private String loseGrants(Random details, int sessionSeconds, Retrier.Step dataLoss)
             throws IOException, InterruptedException {
-        String name = "missing-" + load.round();
+        String name = missingName();
         try (SqlRelay lonely = new SqlRelay(servers.writable());
                 LockClient holder = LockClient.connect(url(lonely, sessionSeconds))) {
             Thread.sleep(details.nextInt(300));
@@ -429,6 +433,10 @@ public final class MySqlRun {
                     ? ", while the holder of a missing grant still acted"
                     : ", but too slow for the holder of the missing grant";
         }
+    }
+
+    private String missingName() {
+        return "missing-" + load.round();
     }
 
     private boolean hasRow(String lock) throws IOException {
