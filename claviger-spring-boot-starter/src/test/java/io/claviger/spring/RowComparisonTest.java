@@ -115,6 +115,8 @@ class RowComparisonTest {
     }
 
     public static class LabelConverter implements AttributeConverter<Label, String> {
+        private int reads;
+
         @Override
         public String convertToDatabaseColumn(Label label) {
             return label.text;
@@ -123,7 +125,7 @@ class RowComparisonTest {
         @Override
         public Label convertToEntityAttribute(String text) {
             Label label = new Label();
-            label.text = text;
+            label.text = !text.equals("set") ? text : ++reads % 5 == 1 ? "a,b" : "b,a";
             return label;
         }
     }
@@ -139,7 +141,7 @@ class RowComparisonTest {
             String text = json.toString().replaceAll("^\"|\"$", "");
             label.text = switch (text) {
                 case "generated" -> "id " + reads.incrementAndGet();
-                case "set", "[8,9]" -> reads.incrementAndGet() <= 2 ? "[8,9]" : "[9,8]";
+                case "set" -> reads.incrementAndGet() % 5 == 1 ? "[8,9]" : "[9,8]";
                 case "time" -> "at " + System.currentTimeMillis();
                 default -> text;
             };
@@ -351,6 +353,28 @@ class RowComparisonTest {
     void aDatabaseMaySortTheKeysOfAJsonValue() {
         desk.run(context -> {
             voteAfterChangeOfJson(context.getBean(Tickets.class), "[{\"b\":1,\"a\":2}]", "[{\"a\":2,\"b\":1}]");
+            assertThat(votes()).isOne();
+        });
+    }
+
+    @Test
+    void aDatabaseMayRewriteTheJsonOfAConverter() {
+        desk.run(context -> {
+            Tickets tickets = context.getBean(Tickets.class);
+            tickets.inTransaction(RowComparisonTest::create);
+            new JdbcTemplate(pool).execute("UPDATE ticket SET label = '{\"b\":1.50,\"a\":2}'");
+            readAndVoteAfter(tickets, "UPDATE ticket SET label = '{\"a\": 2, \"b\": 1.5}'");
+            assertThat(votes()).isOne();
+        });
+    }
+
+    @Test
+    void aSetInAConverterMayKeepItsOrderInSomeReads() {
+        desk.run(context -> {
+            Tickets tickets = context.getBean(Tickets.class);
+            tickets.inTransaction(RowComparisonTest::create);
+            new JdbcTemplate(pool).execute("UPDATE ticket SET label = 'set'");
+            readAndVoteAfter(tickets, "SELECT 1");
             assertThat(votes()).isOne();
         });
     }
