@@ -137,11 +137,14 @@ final class Lanes {
 
         private TimeSource.@Nullable Timer timer;
 
-        /** While a step runs, only it writes this field, and uses the next three. */
+        /** While a step runs, only it writes this field, and uses the next four. */
         private volatile @Nullable KnownRow known;
 
         /** The last state of the row that this lane has read or written. */
         private @Nullable Row newest;
+
+        /** The row as this lane has last written it, if that has left it free. */
+        private Witness.@Nullable Freed freed;
 
         /** Whether a write may still be on its way. The next step writes in any case, so that the late one fails. */
         private boolean hasUnconfirmedWrite;
@@ -190,10 +193,7 @@ final class Lanes {
             KnownRow last = known;
             if (lanes.remove(name, this) && last != null && last.row().state() == null) {
                 freeRows.put(name, last);
-                // A checked row has had a grant, so its stamp is from this client.
-                if (last.isChecked()) {
-                    witness.freed(last.row(), last.read());
-                }
+                Optional.ofNullable(freed).ifPresent(witness::freed);
                 if (freeRows.size() > MAX_FREE_ROWS) {
                     freeRows.remove(freeRows.keySet().iterator().next());
                 }
@@ -294,7 +294,9 @@ final class Lanes {
             boolean hasWaiters = row.machine().waiterCount() > 0;
             row.setChanged(row.isChanged() || hasUnconfirmedWrite);
             isTroubled = hasWaiters;
+            SendTime sent = SendTime.now(time);
             Row written = row.write(table, failed -> writeFailed(failed, row.read(), live));
+            freed = row.isChanged() && written.state() == null ? new Witness.Freed(written, sent) : null;
             newest = written;
             known = hasWaiters ? null : new KnownRow(written, step.sent(), isChecked);
             hasUnconfirmedWrite = false;
@@ -302,6 +304,7 @@ final class Lanes {
 
         private void writeFailed(SQLException failed, Row read, List<LaneMember> live) {
             known = null;
+            freed = null;
             newest = read;
             if (!MySqlErrorClassifier.isConflict(failed)) {
                 hasUnconfirmedWrite = true;

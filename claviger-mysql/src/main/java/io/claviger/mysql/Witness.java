@@ -40,8 +40,8 @@ final class Witness {
     }
 
     /** Learns of a row that the database has confirmed to be free. */
-    void freed(Row row, SendTime sent) {
-        newest = new Freed(row, sent);
+    void freed(Freed row) {
+        newest = row;
     }
 
     /** Learns that this client may write a row again. It only saves a miss, so a race does no harm. */

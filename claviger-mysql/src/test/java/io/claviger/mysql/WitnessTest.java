@@ -77,6 +77,16 @@ class WitnessTest extends InVirtualDatabase {
     }
 
     @Test
+    void aLockThatWasHeldForLongLeavesAWitnessToo() {
+        Lease held = busy.lock("long").tryAcquire().orElseThrow();
+        database.jump(Duration.ofSeconds(1));
+        held.release();
+        database.settle();
+        use(busy, "1", "2");
+        assertThat(readsOfTheAge()).isEqualTo(2);
+    }
+
+    @Test
     void aSharedCheckStillFindsTheHolder() {
         assertThat(a.lock("x").tryAcquire()).isPresent();
         use(busy, "1", "2");
