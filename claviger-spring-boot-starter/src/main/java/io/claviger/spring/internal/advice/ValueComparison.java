@@ -17,6 +17,7 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.EntityType;
+import org.hibernate.type.SqlTypes;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.json.JsonParseException;
@@ -84,7 +85,7 @@ record ValueComparison(SessionImplementor session) {
     private <T> String textOf(BasicType<T> type, Object value) {
         if (type.convertToRelationalValue(value) instanceof String text) {
             return text;
-        } else if (type.getJdbcType().isJson() && type.getValueConverter() == null) {
+        } else if (type.getJdbcType().getDefaultSqlTypeCode() == SqlTypes.JSON && type.getValueConverter() == null) {
             return session.getFactory()
                     .getSessionFactoryOptions()
                     .getJsonFormatMapper()
