@@ -58,8 +58,10 @@ class Descendants:
         """Sends SIGTERM, and SIGKILL at a time of `time.monotonic`. Blocks until all have ended, or have outlasted that too."""
         self._send("SIGTERM")
         self._wait(deadline)
-        self.kill()
-        self._wait(time.monotonic() + _TIME_TO_DIE)
+        deadline = time.monotonic() + _TIME_TO_DIE
+        while self.find() and time.monotonic() < deadline:
+            self.kill()  # A script may have started a program between the last search and its freezing.
+            _native.sleep(POLL_INTERVAL)
 
     def kill(self) -> None:
         self._send("SIGKILL")
