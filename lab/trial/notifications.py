@@ -32,7 +32,7 @@ def needless(facts: Facts) -> Iterator[str]:
         last, previous[topic] = previous.get(topic), sent
         what = f"{facts.at(sent.time)}, {sent.instance} reported {sent.subject} as {sent.state}"
         if sent.is_trouble == (last is not None and last.is_trouble):
-            if not last or not may_be_unrecorded(facts, last):
+            if not (last and may_be_unrecorded(facts, last)) and not may_name_missed_run(facts, last, sent):
                 yield f"{what}, which is no change"
         elif sent.is_trouble and sent.subject == STORE:
             has_cause = facts.lives[sent.instance].wrong_password or facts.during("password", sent.time)
@@ -46,6 +46,14 @@ def may_be_unrecorded(facts: Facts, sent: Notification) -> bool:
     end = facts.clock.after(sent.time, CHECK_SECONDS)
     faults = facts.outages + facts.stalls(sent.instance)
     return facts.lives[sent.instance].stopped < end or (sent.subject != STORE and touches(faults, sent.time, end))
+
+
+def may_name_missed_run(facts: Facts, last: Notification | None, sent: Notification) -> bool:
+    """A job that is healthy again gets a line for a run that it has missed since its last line, as in an outage."""
+    since = facts.host.scheduled_before(last.time if last else facts.record.begin)
+    passed = {time for time in facts.scheduled_times() if since <= time < facts.host.scheduled_before(sent.time)}
+    succeeded = {facts.host.scheduled_before(job.begin) for job in facts.jobs if job.outcome == "succeeded"}
+    return sent.subject != STORE and not sent.is_trouble and bool(passed - succeeded)
 
 
 def had_no_fault(facts: Facts, time: float) -> bool:

@@ -40,6 +40,13 @@ class NotificationsTest(unittest.TestCase):
         del self.record.notifications[0]
         self.assert_broken(8, saying="no instance had reported that nightly has gone wrong")
 
+    def test_8_a_run_that_no_check_has_seen_fail_is_reported_once(self):
+        self.record.spans.append(Span("outage", "", 150, 170))
+        del self.record.notifications[0]
+        self.assert_kept()
+        self.notify(282, "a", "nightly ok")
+        self.assert_broken(8, saying="a reported nightly as ok, which is no change")
+
     def test_8_a_message_is_repeated_only_after_a_fault_before_its_record(self):
         self.notify(164, "b", "nightly failed")
         self.assert_broken(8, saying="b reported nightly as failed, which is no change")
