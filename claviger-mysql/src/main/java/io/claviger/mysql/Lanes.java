@@ -36,7 +36,7 @@ final class Lanes {
      */
     private record KnownRow(Row row, SendTime read, boolean isChecked) {}
 
-    /** What must precede a grant; see {@link RowAccess#requireNoRestore}. */
+    /** The check that precedes a grant; see {@link RowAccess#requireNoRestore}. */
     private interface RestoreCheck {
         void run() throws SQLException;
     }
