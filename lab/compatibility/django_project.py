@@ -111,7 +111,7 @@ def read() -> object:
     return found
 
 
-settings.configure(INSTALLED_APPS=["claviger.django"], USE_TZ=True, DATABASES={"default": {
+settings.configure(INSTALLED_APPS=["claviger.django"], USE_TZ=True, CLAVIGER_SESSION_TTL=600, DATABASES={"default": {
     "ENGINE": "django.db.backends.postgresql", "HOST": "127.0.0.1", "PORT": sys.argv[2], "USER": "test", "NAME": "postgres"}})
 django.setup()
 print(json.dumps({"migrate": migrate, "write": write, "hold": hold, "read": read}[sys.argv[3]]()))

@@ -16,19 +16,22 @@ class Program(NamedTuple):
     source: Path
     package: str
     methods: str  # what it prints if a call does its work
-    ignores_user: bool
+    ignores_user: bool = False
+    has_login: bool = False
 
 
 # By their fields in expected.json.
-PROGRAMS = {"idempotent": Program(SOURCES / "IdempotentResults.java", "io.claviger.lab.compatibility", "[book, award]", ignores_user=False),
-            "two_hashes": Program(ROOT / "lab/compatibility/retries/TwoHashes.java", "retries", "[refund, restock]", ignores_user=True)}
+PROGRAMS = {"idempotent": Program(SOURCES / "IdempotentResults.java", "io.claviger.lab.compatibility", "[book, award]"),
+            "two_hashes": Program(ROOT / "lab/compatibility/retries/TwoHashes.java", "retries", "[refund, restock]", ignores_user=True),
+            "own_receipts": Program(ROOT / "lab/compatibility/retries/OwnReceipts.java", "retries", "[order, thank]", has_login=True)}
 
 
 def results(place: Place, url: str, program: Program, confirmation: str, calls: Json) -> list[str]:
     """Returns a line for each call, with its result and the methods that have run."""
     ours = [api_java.jar(receipts.checkout(place) / f"claviger-{module}") for module in MODULES]
     drivers = [*place.dist.glob("lib/postgresql-*.jar"), *place.dist.glob("lib/mariadb/*.jar")]
-    jars, classes = ":".join([*map(str, ours + drivers), maven.class_path(place, WITH_JDBC)]), place.folder / program.source.stem
+    profiles = f"{WITH_JDBC},security" if program.has_login else WITH_JDBC
+    jars, classes = ":".join([*map(str, ours + drivers), maven.class_path(place, profiles)]), place.folder / program.source.stem
     if not classes.exists():
         place.run(jdk("javac"), *(f"-J{option}" for option in SHORT_RUN), "-proc:none", "-cp", jars, "-d", classes, program.source)
     words = [call[field] for call in calls for field in ("user", "key", "item")]
@@ -54,6 +57,7 @@ def check(place: Place, url: str, expected: Json) -> None:
         confirmation, calls = expected[field]["confirmation"], expected[field]["calls"]
         if program.ignores_user:  # Only the second hash accepts these.
             calls = [*calls, *({**call, "user": "another"} for call in calls)]
-        found = results(place, url, program, "ran", [*calls, {**calls[0], "item": "coffee"}, {**calls[0], "key": "new", "item": "coffee"}])
-        wanted = [*(f"{confirmation} {call['item']} []" for call in calls), "refused []", f"ran coffee {program.methods}"]
+        reused = [{**calls[0], "item": "coffee"}, *([{**calls[0], "user": "another"}] if program.has_login else [])]
+        found = results(place, url, program, "ran", [*calls, *reused, {**calls[0], "key": "new", "item": "coffee"}])
+        wanted = [*(f"{confirmation} {call['item']} []" for call in calls), *("refused []" for _ in reused), f"ran coffee {program.methods}"]
         require(found == wanted, f"the idempotent calls return {found}, not {wanted}")

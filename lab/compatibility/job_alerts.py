@@ -63,12 +63,33 @@ def write_reports(place: Place, url: str, names: Json) -> None:
     require_message(place, url, names, {}, "after a mute")
 
 
+def report_all(place: Place, url: str) -> dict[str, str]:
+    """Returns the message of a check without names. Its periodic jobs become overdue some day, so compare only a part of it."""
+    place.quickly(*ON_CHANGE, "--url", url)
+    return take_message(place)
+
+
+def write_reports_of_all(place: Place, url: str, names: Json) -> None:
+    """Reports missed runs, and a job with a key that the check does not name. 0.8.0 has stored both under a prefix of their own."""
+    place.claviger("run", "--url", url, "--once", "v1", names["unnamed"], "--", "false", status=1)
+    sent = report_all(place, url)
+    require((sent.get(names["unnamed"]), sent.get(names["missed"])) == ("failed", "ok"), f"--on-change without names reports {sent}")
+
+
+def check_reports_of_all(place: Place, url: str, names: Json) -> None:
+    sent = report_all(place, url)
+    require(names["unnamed"] not in sent and sent.get(names["missed"]) != "ok", f"--on-change repeats an old message: {sent}")
+    place.claviger("run", "--url", url, "--once", "v1", names["unnamed"], "--", "true")
+    require(report_all(place, url).get(names["unnamed"]) == "ok", "--on-change has forgotten an open alert, and reports no recovery")
+
+
 def write(place: Place, url: str, expected: Json) -> None:
     """Call it before `jobs.write`, which describes the records and the runs of all jobs."""
-    names = {purpose: name(purpose) for purpose in ("unstarted", "unstarted-key", "idle", "blocked", "reported", "muted")}
+    names = {purpose: name(purpose) for purpose in ("unstarted", "unstarted-key", "idle", "blocked", "reported", "muted", "missed", "unnamed")}
     write_starts(place, url, names)
     write_reports(place, url, names)
-    expected["missed_runs"] = {"job": name("missed"), "gaps": missed_runs.write(place, url, name("missed"))}
+    expected["missed_runs"] = {"job": names["missed"], "gaps": missed_runs.write(place, url, names["missed"])}
+    write_reports_of_all(place, url, names)
     states = jobs.states(place, url, list(names.values()))
     for purpose, field in ("unstarted", "schedule"), ("idle", "idle_starts"), ("blocked", "due"), ("muted", "muted_until"):
         require(states[names[purpose]][field], f"the job {names[purpose]} has no {field}")
@@ -87,3 +108,5 @@ def check(place: Place, url: str, names: Json) -> None:
     place.claviger("run", "--url", url, "--once", "v2", reported, "--", place.dist / "bin/claviger", *on_change(url, names))
     require(not take_message(place), "--on-change has forgotten the last success, and takes a running attempt for a recovery")
     require_message(place, url, names, {reported: "ok"}, "after a success")
+    if "unnamed" in names:
+        check_reports_of_all(place, url, names)
