@@ -15,7 +15,7 @@ stopWaitSeconds: 3600
 # Omits the hook that checks the nodes before an upgrade. Argo CD needs this for the first sync.
 skipUpgradeCheck: false
 
-# The whole name, such as registry.example.org/claviger:0.8.0, or its parts. The default tag is the chart's appVersion.
+# The whole name, such as registry.example.org/claviger:0.9.0, or its parts. The default tag is the chart's appVersion.
 # No image is published yet: docs/install.md says how to build it.
 image:
 #  repository: registry.example.org/claviger

@@ -34,7 +34,9 @@ SCRIPT = [
     "run --once-per @yearly --outlast-outages --wait 1m --error-log errors reason -- sh -c uname>>errors;false",
     "once ls --json reason", "once check --json reason", "once forget reason --all",
     "run --once-per @yearly --keep-output output -- false", "once log --json output", "once check --with-hosts --json output",
-    "once check --on-change - output", "once forget output --all"]
+    "once check --on-change - output", "once forget output --all",
+    "run --once v1 --retry-after 10ms --attempts 2 retried -- false", "once ls --json retried", "once forget retried --all",
+    "run --once-per @yearly --catch-up 3 made-up -- true", "once check --json made-up", "once forget made-up --all"]
 LAST = "unlock taken --all"
 
 

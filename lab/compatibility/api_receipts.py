@@ -11,19 +11,15 @@ from releases import Release
 TABLE = """DROP TABLE IF EXISTS claviger_receipt; CREATE TABLE claviger_receipt (id char(64) PRIMARY KEY, job text NOT NULL,
     run_key text NOT NULL, result bytea, created timestamp with time zone NOT NULL DEFAULT CURRENT_TIMESTAMP)"""
 REFUSED = "IdempotencyKeyReusedException"
-UPGRADE_STEP = ', ignore = "user"'  # The release lacks this member.
 Outcomes = dict[tuple[str, str, str, str], str]  # by case, step, writer and reader
 
 
 def deploy(place: Place, release: Release, url: str, boot: str) -> Outcomes:
     """The key of a call is the build that writes its receipt."""
     checkouts, outcomes = {"old": release.checkout, "new": ROOT}, {}
-    text = (ROOT / "lab/compatibility/retries/Retries.java").read_text(encoding="utf-8")
+    source = ROOT / "lab/compatibility/retries/Retries.java"
     for build, checkout in checkouts.items():
-        source = place.folder / f"{build}-{boot}/Retries.java"
-        source.parent.mkdir()
-        source.write_text(text if build == "new" else text.replace(UPGRADE_STEP, ""), encoding="utf-8")
-        program_builds.javac(place, program_builds.starter_class_path(place, checkout, boot), source.parent, [source])
+        program_builds.javac(place, program_builds.starter_class_path(place, checkout, boot), place.folder / f"{build}-{boot}", [source])
     later = {writer: [f"retry:{writer}", f"other:{writer}"] for writer in checkouts}
     for reader, steps in ("old", ["first:old", *later["old"]]), ("new", ["first:new", *later["new"], *later["old"]]), ("old", later["new"]):
         printed = place.run(jdk("java"), *SHORT_RUN, "-Dspring.main.banner-mode=off", "-Dlogging.level.root=OFF", "-Dclaviger.url=local:",

@@ -14,8 +14,7 @@ def checkout(place: Place) -> Path:
 
 def table(place: Place, database: str) -> str:
     """Returns the SQL that users copy from the guide."""
-    pages = [checkout(place) / "docs" / page for page in ("exactly-once.md", "receipts.md")]  # The second is that of 0.7.0 and before.
-    guide = next(page for page in pages if page.exists()).read_text("utf-8")
+    guide = (checkout(place) / "docs/exactly-once.md").read_text("utf-8")
     return str(re.findall(rf"^On {database}.*?```sql\n(.*?)```", guide, re.S | re.M)[0])
 
 

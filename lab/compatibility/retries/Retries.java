@@ -48,10 +48,6 @@ public class Retries {
         }
     }
 
-    public static class Fee extends Line {
-        public long amount = 30;
-    }
-
     @Idempotent(value = "text/{#key}", request = "#request", ignore = "user")
     @Transactional
     public String text(String key, Object request, String step) {
@@ -73,8 +69,7 @@ public class Retries {
     @Idempotent(value = "list/{#key}", request = "null")
     @Transactional
     public List<Line> list(String key, String step) {
-        // Only 0.7.0 stores a subclass as its parent.
-        Line fee = key.equals("old") ? new Fee() : new Line();
+        Line fee = new Line();
         fee.item = step;
         return List.of(fee);
     }
@@ -90,7 +85,7 @@ public class Retries {
             return "returns";
         });
         cases.put("subtype", (step, key) -> bean.optional(key, new Booking(item(step), 7)));
-        cases.put("subclass", (step, key) -> bean.list(key, step));
+        cases.put("list", (step, key) -> bean.list(key, step));
         return cases;
     }
 
