@@ -6,7 +6,7 @@ import { ServerHealth, describe } from './health';
 import { NOTHING_CHANGED, Response } from './response';
 import { type CredentialSources, type Credentials, type Settings, readCredentials } from './settings';
 import { Throttle } from './throttle';
-import { CONNECT_MS, GRACE_MS, ID_IN_URL_MS, MAX_BACKOFF_MS, RECONNECT_MS, RESPONSE_MS } from './times';
+import { CONNECT_MS, GRACE_MS, MAX_BACKOFF_MS, RECONNECT_MS, RESPONSE_MS } from './times';
 import type { Server } from './url';
 
 const RETRYABLE_STATUSES = [408, 502, 503, 504];
@@ -60,7 +60,6 @@ export class Transport {
   readonly #throttle = new Throttle();
   #connections: ConnectionPool;
   #connection?: Connection;
-  #idInUrlUntil = -Infinity;
 
   constructor(
     readonly settings: Settings,
@@ -143,15 +142,11 @@ export class Transport {
   async attempt(call: SingleCall, timeoutMs = RESPONSE_MS): Promise<Response | CallFailure> {
     const [server, connections, began] = [this.health.current, this.#connections, steady()];
     const cancel = call.observe ? undefined : call.cancel;
-    const hidden = began >= this.#idInUrlUntil ? withIdInHeader(call) : undefined;
-    const exchange = connections.exchange(server, hidden ?? call, timeoutMs, cancel);
+    const exchange = connections.exchange(server, withIdInHeader(call), timeoutMs, cancel);
     call.observe?.(exchange);
     const result = await exchange;
-    // A server before 0.8.0 does not know the header. In a cluster, that depends on the leader.
-    const needsIdInUrl = hidden && result instanceof Response && result.status === 400 && result.code === 'invalid_id';
-    if (needsIdInUrl) this.#idInUrlUntil = steady() + ID_IN_URL_MS;
     const isRefused = result instanceof Response ? result.status === 401 : result.permanent;
-    if (needsIdInUrl || (isRefused && this.#hasOtherCredentials(connections))) {
+    if (isRefused && this.#hasOtherCredentials(connections)) {
       call.cancel?.check();
       return this.attempt(call, timeoutMs);
     }
@@ -187,10 +182,10 @@ export class Transport {
   }
 }
 
-/** Keeps the id of a request out of the logs and traces of URLs (H11). Returns nothing for other calls. */
-function withIdInHeader(call: HttpCall): HttpCall | undefined {
+/** Keeps the id of a request out of the logs and traces of URLs (H11). */
+function withIdInHeader(call: HttpCall): HttpCall {
   const { path, headers, secret } = call;
-  if (!secret) return undefined;
+  if (!secret) return call;
   return { ...call, path: path.replace(secret, '-'), headers: { ...headers, 'claviger-request': secret } };
 }
 

@@ -23,24 +23,15 @@ test("H7 a proxy's 502 is repeated, before and after the server has the call", a
   assert.deepEqual((await server.state(name)).holders, []);
 });
 
-test('H11 the id of a request is in its URL only for a server that needs it there', async ({ open, gateway, name }) => {
-  let [knowsHeader, urls] = [true, []];
+test('H11 the id of a request is never in its URL', async ({ open, gateway, name }) => {
+  const urls = [];
   const url = await gateway((request, forward) => {
     urls.push(request.url.replace(/.*requests.|\?.*/g, ''));
-    if (!knowsHeader) delete request.headers['claviger-request'];
     return forward();
   });
-  const client = open(url);
-  const lease = await client.acquire(name, { ttlMs: 3000 });
-  await until(() => urls.includes('-/renew'));
+  await open(url).withLock(name, () => until(() => urls.includes('-/renew')), { ttlMs: 3000 });
   assert.deepEqual(new Set(urls), new Set(['-', '-/renew']));
-  // An older node becomes the leader.
-  knowsHeader = false;
-  await lease.release();
   assert.deepEqual((await server.state(name)).holders, []);
-  urls = [];
-  await client.withLock(name, () => {});
-  assert.match(urls[0], /^[\da-f-]{36}/);
 });
 
 test('a token above 2^53 stays exact', async ({ open, gateway, name }) => {

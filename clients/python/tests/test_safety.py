@@ -90,21 +90,12 @@ def test_O4_a_holder_that_does_not_know_of_its_loss_spares_the_success_of_the_ne
     assert client.once(name, "v1").run(lambda attempt: "twice").text == "done"
 
 
-def test_H11_the_id_of_a_request_is_in_its_url_only_for_a_server_that_needs_it_there(server, name):
-    paths, knows_header = [], True
+def test_H11_the_id_of_a_request_is_never_in_its_url(server, name):
+    paths = []
 
     def inspect(request):
         paths.append(request.path.partition("requests/")[2].partition("?")[0])
-        if not knows_header:
-            del request.headers["Claviger-Request"]
 
-    with _gateway(server, lambda _, forward: forward(), inspect) as client:
-        lease = client.lock(name, ttl=3).acquire()
+    with _gateway(server, lambda _, forward: forward(), inspect) as client, client.lock(name, ttl=3):
         until(lambda: "-/renew" in paths)
-        assert set(paths) == {"-", "-/renew"}
-        knows_header = False  # An older node becomes the leader.
-        lease.release()
-        assert server.is_free(name)
-        paths.clear()
-        client.lock(name).acquire().release()
-        assert len(paths[-1]) >= 16
+    assert set(paths) == {"-", "-/renew"} and server.is_free(name)
