@@ -13,7 +13,7 @@ from functools import cached_property
 from pathlib import Path
 
 from support import ROOT, Failure, Missing, Postgres
-from support.programs import MISSING_STATUS
+from support.commands import MISSING_STATUS
 
 CLAVIGER = ROOT / "claviger"
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]

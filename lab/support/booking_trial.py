@@ -13,8 +13,8 @@ from http.client import HTTPConnection, HTTPException
 from itertools import count
 from pathlib import Path
 
+from support import PATIENCE_SECONDS, ROOT, Failure, free_port, run
 from support.commit_relay import PLAIN_TEXT, Relay
-from support.programs import PATIENCE_SECONDS, ROOT, Failure, free_port, run
 
 SHOP = "examples/spring-shop"
 # All users send the same keys.
