@@ -9,14 +9,15 @@ import os
 import statistics
 import subprocess
 import sys
-import tempfile
 import uuid
 from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from features_stores import AWS, LAB, STORES, Store, cpu_seconds
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+from features_stores import REGION, STORES, Store, cpu_seconds
+from support import ROOT, environment, temporary_folder
 
 SIZE, ROUNDS, WARMUP = (int(os.environ.get(name, default)) for name, default in (("SIZE", 30), ("ROUNDS", 3), ("WARMUP", 1)))
 SUPPORT = {"java": list(STORES), "python": ["server", "postgresql"], "node": ["server"], "http": ["server"], "command": list(STORES)}
@@ -78,12 +79,12 @@ class Program:
         java = [os.environ["JAVA"], "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dslf4j.internal.verbosity=ERROR", "-cp", class_path]
         commands: dict[str, list[str | Path]] = {
             "java": [*java, "io.claviger.lab.bench.client.FeatureLoad", store.url],
-            "python": [sys.executable, "-B", LAB / "bench/features_python.py", web],
-            "node": ["node", LAB / "bench/features-node.mjs", checkout / "clients/node/dist/index.js", web],
-            "http": [sys.executable, "-B", LAB / "bench/features_http.py", web],
-            "command": [sys.executable, "-B", LAB / "bench/features_commands.py", dist / "bin/claviger", store.url],
+            "python": [sys.executable, "-B", ROOT / "lab/bench/features_python.py", web],
+            "node": ["node", ROOT / "lab/bench/features-node.mjs", checkout / "clients/node/dist/index.js", web],
+            "http": [sys.executable, "-B", ROOT / "lab/bench/features_http.py", web],
+            "command": [sys.executable, "-B", ROOT / "lab/bench/features_commands.py", dist / "bin/claviger", store.url],
         }
-        variables = {**os.environ, **AWS, "PYTHONPATH": str(checkout / "clients/python/src")}
+        variables = environment(**REGION, PYTHONPATH=str(checkout / "clients/python/src"))
         self._process = subprocess.Popen(commands[interface], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=variables, text=True)
         self._store = store
 
@@ -119,10 +120,9 @@ def measure(row: Row, count: int, programs: list[Program]) -> Iterator[Round]:
 
 def measure_store(kind: str, checkouts: list[Path], results: dict[Row, list[list[Round]]]) -> None:
     interfaces = [each for each in chosen("INTERFACES", list(SUPPORT)) if kind in SUPPORT[each]]
-    with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
-        os.chmod(folder, 0o755)  # PostgreSQL may run as another user.
+    with temporary_folder() as folder, contextlib.ExitStack() as stack:
         stores = [
-            stack.enter_context(STORES[kind](distribution(each) / "bin/claviger", Path(folder, str(number))))
+            stack.enter_context(STORES[kind](distribution(each) / "bin/claviger", folder / str(number)))
             for number, each in enumerate(checkouts)
         ]
 

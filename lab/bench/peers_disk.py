@@ -6,7 +6,7 @@ import struct
 import subprocess
 from pathlib import Path
 
-from peers_processes import ROOT, Failure
+from support import ROOT, Failure
 
 CONTROL_BYTES = 256
 

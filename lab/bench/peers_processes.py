@@ -1,42 +1,19 @@
 """Starts, watches and ends the processes of lab/bench/peers."""
 
-from __future__ import annotations
-
 import os
 import signal
-import socket
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
-ROOT = Path(__file__).resolve().parents[2]
-START_SECONDS = 120
-END_SECONDS = 20
+from support import Failure, Program, Server, environment, wait_until
+
 SECTOR_BYTES = 512
 SYNCS = 200
-T = TypeVar("T")
-
-
-class Failure(Exception):
-    pass
-
-
-def shell(script: str, **variables: str) -> str:
-    """Runs commands with the functions of the shell scripts in this folder, and returns their output."""
-    command = ["bash", "-c", f". lab/bench/common.sh; . lab/bench/programs.sh; {script}"]
-    done = subprocess.run(command, cwd=ROOT, env={**os.environ, **variables}, stdout=subprocess.PIPE, text=True)
-    if done.returncode:
-        raise Failure(f"'{script.split(';')[0]}' failed, see above")
-    return done.stdout.rstrip("\n")
-
-
-def free_ports(count: int) -> list[int]:
-    return [int(subprocess.check_output([sys.executable, ROOT / "lab/free-port"])) for _ in range(count)]
 
 
 def resident_mb(pids: Sequence[int]) -> float:
@@ -101,7 +78,7 @@ class Processes:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        self.started: dict[str, subprocess.Popen[bytes]] = {}
+        self.started: dict[str, Program] = {}
         self.endings = ExitStack()
 
     def __enter__(self) -> Processes:
@@ -115,56 +92,38 @@ class Processes:
         finally:
             signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
-    def log(self, name: str) -> Path:
-        return self.folder / f"{name}.log"
+    def start(self, name: str, *command: object, **variables: str) -> Program:
+        return self._add(name, Program(*command, env=environment(**variables), log=self.folder / f"{name}.log", tied=True))
 
-    def start(
-        self, name: str, command: Sequence[object], variables: Mapping[str, str] | None = None, piped: bool = False
-    ) -> subprocess.Popen[bytes]:
-        """Starts a process, which also ends if this program is killed. Its output goes to its log, unless it is piped."""
-        with self.log(name).open("wb") as log:
-            process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "TERM", *map(str, command)],
-                cwd=ROOT,
-                env={**without_claviger_settings(), **(variables or {})},
-                bufsize=0,
-                stdin=subprocess.PIPE if piped else subprocess.DEVNULL,
-                stdout=subprocess.PIPE if piped else log,
-                stderr=None if piped else log,
-            )
-        self.started[name] = process
-        self.endings.callback(end, process)
-        return process
+    def start_piped(self, name: str, *command: object, **variables: str) -> subprocess.Popen[bytes]:
+        """Starts a process whose input and output are left to the caller. The user sees its errors."""
+        pipes = subprocess.PIPE
+        program = Program(*command, env=environment(**variables), tied=True, bufsize=0, stdin=pipes, stdout=pipes, stderr=None)
+        return self._add(name, program).process
+
+    def serve(self, name: str, distribution: Path, *options: object, **variables: str) -> Server:
+        """Returns when the server is ready."""
+        server = Server(distribution / "bin/claviger", *options, env=environment(**variables), log=self.folder / f"{name}.log", tied=True)
+        self._add(name, server).await_ready()
+        return server
+
+    def _add(self, name: str, program: Program) -> Program:
+        self.started[name] = program
+        self.endings.callback(program.stop)
+        return program
 
     def check(self) -> None:
-        for name, process in self.started.items():
-            if process.poll() is not None:
-                raise Failure(f"{name} ended with status {process.returncode}\n{self.last_lines(name)}")
+        for name, program in self.started.items():
+            if program.process.poll() is not None:
+                raise Failure(f"{name} ended with status {program.process.returncode}\n{program.last_output()}")
 
-    def last_lines(self, name: str) -> str:
-        return "\n".join(self.log(name).read_text(errors="replace").splitlines()[-15:])
+    def wait_for[T](self, what: str, probe: Callable[[], T | None]) -> T:
+        """Repeats a probe of the servers until it has a result."""
 
-    def wait_for(self, what: str, probe: Callable[[], T | None]) -> T:
-        """Repeats a probe until it has a result."""
-        deadline = time.monotonic() + START_SECONDS
-        while time.monotonic() < deadline:
+        def look() -> T | None:
             self.check()
-            with suppress(ConnectionError, socket.timeout):
-                if result := probe():
-                    return result
-            time.sleep(0.1)
-        raise Failure(f"waited {START_SECONDS} s for {what}\n{self.last_lines(list(self.started)[-1])}")
+            with suppress(ConnectionError, TimeoutError):
+                return probe()
+            return None
 
-
-def without_claviger_settings() -> dict[str, str]:
-    """The caller's settings for a server of their own must not change a measured one."""
-    return {name: value for name, value in os.environ.items() if not name.startswith(("CLAVIGER_", "LDLM_", "ETCD_"))}
-
-
-def end(process: subprocess.Popen[bytes]) -> None:
-    process.terminate()
-    try:
-        process.wait(END_SECONDS)
-    except subprocess.TimeoutExpired:
-        process.kill()
-        process.wait()
+        return wait_until(look, what, list(self.started.values())[-1].last_output, pause=0.1)

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from peers_processes import ROOT
+from support import ROOT
 
 PEERS = ("redis", "postgres", "etcd", "zookeeper")
 # The settings with three nodes, and the milliseconds that each round trip between them gains.

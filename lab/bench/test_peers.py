@@ -1,8 +1,11 @@
 """Tests of the settings and the tables of lab/bench/peers. They start no server."""
 
 import math
+import sys
 import unittest
+from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 import peers_report as report
 from peers_processes import ThreadUse, profile
 from peers_settings import Row, Settings, WrongSetting
