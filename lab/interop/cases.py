@@ -2,17 +2,18 @@
 
 import contextlib
 import re
-import subprocess
 import sys
 import threading
-import time
 import traceback
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+import support
 
 TIMEOUT = 20.0
 """Seconds until anything that should happen has failed to."""
 
-START_TIMEOUT = 180.0
+START_TIMEOUT = support.PATIENCE_SECONDS
 """Seconds that a server or a driver may take to start. That needs seconds of CPU time, which other programs may compete for."""
 
 BUILD_TIMEOUT = 900.0
@@ -38,14 +39,7 @@ def case(title):
 
 def wait_until(condition, what, timeout=TIMEOUT):
     """Calls until the answer is true, and returns that."""
-    deadline = time.monotonic() + timeout
-    while True:
-        answer = condition()
-        if answer:
-            return answer
-        if time.monotonic() > deadline:
-            raise AssertionError('in vain: ' + what)
-        time.sleep(0.01)
+    return support.wait_until(condition, what, timeout=timeout, pause=0.01)
 
 
 def equal(actual, expected):
@@ -58,16 +52,20 @@ def contains(text, part):
         raise AssertionError('no %r in %r' % (part, text))
 
 
+def install_step(*command, cwd=support.ROOT):
+    """Runs a command that fetches or builds a program. If it fails, the case is skipped."""
+    try:
+        support.run(*command, cwd=cwd, timeout=BUILD_TIMEOUT)
+    except support.Failure as failure:
+        raise Skip(' '.join(str(failure).split())[-500:]) from None
+
+
 def install_all(*steps):
     """Calls functions that install a program. The cases that need a missing one report it later."""
     for step in steps:
         with contextlib.suppress(Skip):
             step()
     return 0
-
-
-def free_port():
-    return int(subprocess.check_output([sys.executable, Path(__file__).resolve().parents[1] / 'free-port']))
 
 
 class Report:

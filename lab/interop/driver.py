@@ -11,7 +11,8 @@ import subprocess
 import threading
 
 from cases import TIMEOUT
-from programs import Program
+from programs import launch
+from support import Program
 
 
 class Answer(dict):
@@ -49,7 +50,7 @@ class Driver:
 
     def __init__(self, command, env=None):
         self.command = command
-        self.program = Program(command, env, stdin=subprocess.PIPE, read_stdout=False)
+        self.program = launch(Program, *command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.numbers = itertools.count(1)
         self.calls = {}
         threading.Thread(target=self._read, daemon=True).start()

@@ -1,15 +1,13 @@
 """Our own clients, driven by programs of the laboratory."""
 
 import functools
-import os
 import shutil
-import subprocess
 import threading
 
-from cases import BUILD_TIMEOUT, Skip
+from cases import Skip
+from support import lab_class_path
 
 BUILDING = threading.Lock()
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), '..', '..'))
 
 
 def command(program):
@@ -26,8 +24,4 @@ def _classpath():
     """Builds the laboratory if it is not up to date."""
     if not shutil.which('mvn'):
         raise Skip('there is no mvn to build the laboratory with')
-    script = '. lab/bench/common.sh; build_lab; echo "$CLASSPATH"'
-    ran = subprocess.run(['bash', '-c', script], cwd=ROOT, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
-    if ran.returncode != 0:
-        raise AssertionError('the laboratory cannot be built: ' + ran.stderr[-4000:])
-    return ran.stdout.strip().replace('lab/target/classes', os.path.join(ROOT, 'lab', 'target', 'classes'))
+    return lab_class_path()

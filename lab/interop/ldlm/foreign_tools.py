@@ -9,8 +9,7 @@ import subprocess
 import time
 import urllib.request
 
-from cases import BUILD_TIMEOUT, CASES, Skip, equal
-from laboratory import ROOT
+from cases import CASES, equal, install_step
 from place import SERVERS
 from rest import Rest
 
@@ -72,10 +71,7 @@ def stress(kind, place):
 def install(work, package):
     """Returns the folder with the programs of a package, in an environment of its own."""
     folder = os.path.join(work, 'venv-' + package.split('==')[0])
-    ran = subprocess.run([ROOT + '/lab/python-env', folder, package], capture_output=True, text=True,
-                         timeout=BUILD_TIMEOUT, check=False)
-    if ran.returncode != 0:
-        raise Skip('%s: %s' % (package, (ran.stderr.strip().splitlines() or ['failed'])[-1]))
+    install_step('lab/python-env', folder, package)
     return folder + '/bin'
 
 

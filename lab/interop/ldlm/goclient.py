@@ -3,10 +3,9 @@
 import functools
 import os
 import shutil
-import subprocess
 import sys
 
-from cases import BUILD_TIMEOUT, Skip
+from cases import Skip, install_step
 from nodeclient import PROTO
 from place import HERE
 
@@ -26,17 +25,11 @@ def _built(work):
     os.makedirs(folder + '/wire', exist_ok=True)
     tools = folder + '/bin'
     for tool in ('google.golang.org/protobuf/cmd/protoc-gen-go', 'google.golang.org/grpc/cmd/protoc-gen-go-grpc'):
-        _run(['go', 'build', '-o', tools + '/' + tool.rsplit('/', 1)[1], tool], folder)
+        install_step('go', 'build', '-o', tools + '/' + tool.rsplit('/', 1)[1], tool, cwd=folder)
     package = 'Mldlm.proto=claviger.io/lab/ldlm/wire;wire'
-    _run([sys.executable, '-m', 'grpc_tools.protoc', '-I', os.path.dirname(PROTO),
-          '--plugin=' + tools + '/protoc-gen-go', '--plugin=' + tools + '/protoc-gen-go-grpc',
-          '--go_out=wire', '--go_opt=paths=source_relative', '--go_opt=' + package,
-          '--go-grpc_out=wire', '--go-grpc_opt=paths=source_relative', '--go-grpc_opt=' + package, 'ldlm.proto'], folder)
-    _run(['go', 'build', '-o', 'driver', '.'], folder)
+    install_step(sys.executable, '-m', 'grpc_tools.protoc', '-I', os.path.dirname(PROTO),
+                 '--plugin=' + tools + '/protoc-gen-go', '--plugin=' + tools + '/protoc-gen-go-grpc',
+                 '--go_out=wire', '--go_opt=paths=source_relative', '--go_opt=' + package,
+                 '--go-grpc_out=wire', '--go-grpc_opt=paths=source_relative', '--go-grpc_opt=' + package, 'ldlm.proto', cwd=folder)
+    install_step('go', 'build', '-o', 'driver', '.', cwd=folder)
     return folder + '/driver'
-
-
-def _run(command, folder):
-    ran = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
-    if ran.returncode != 0:
-        raise Skip('%s failed: %s' % (' '.join(command[:3]), ran.stderr.strip()[-300:]))

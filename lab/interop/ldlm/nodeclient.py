@@ -3,9 +3,8 @@
 import functools
 import os
 import shutil
-import subprocess
 
-from cases import BUILD_TIMEOUT, Skip
+from cases import Skip, install_step
 from place import HERE
 
 FOLDER = os.path.join(HERE, 'drivers', 'node')
@@ -26,8 +25,5 @@ def _installed(work):
     os.makedirs(folder, exist_ok=True)
     for name in ('package.json', 'driver.js'):
         shutil.copy(os.path.join(FOLDER, name), folder)
-    ran = subprocess.run(['npm', 'install', '--no-audit', '--no-fund', '--ignore-scripts', '--no-package-lock'], cwd=folder,
-                         capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
-    if ran.returncode != 0:
-        raise Skip('npm install failed: ' + (ran.stderr.strip().splitlines() or ['?'])[-1])
+    install_step('npm', 'install', '--no-audit', '--no-fund', '--ignore-scripts', '--no-package-lock', cwd=folder)
     return folder

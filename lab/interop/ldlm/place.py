@@ -1,15 +1,11 @@
 """Where the cases run: servers of three kinds on free ports of the loopback, and what has to be ended."""
 
-import contextlib
 import os
-import shutil
-import socket
-import subprocess
-import tempfile
 
 import certificates
-from cases import START_TIMEOUT, Skip, equal, free_port, wait_until
-from programs import Program
+from cases import Skip
+from programs import Programs
+from support import free_port
 from wire import Wire
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -66,30 +62,14 @@ class Lane:
             server.place.stack.close()
 
 
-class Place:
+class Place(Programs):
     """What a case is given. It ends all that was started through it."""
 
     def __init__(self, distribution, work, servers):
-        self.ours = os.path.join(distribution, 'bin')
+        super().__init__(distribution)
         self.work = work
         self.original = os.environ.get('LDLM_ORIGINAL', os.path.join(work, 'original'))
         self.servers = servers
-        self.stack = contextlib.ExitStack()
-
-    def start(self, command, env=None, stdin=subprocess.DEVNULL):
-        program = Program(command, env, stdin)
-        self.stack.callback(program.close)
-        return program
-
-    def run(self, command, env=None):
-        program = self.start(command, env)
-        program.status()
-        return program
-
-    def folder(self):
-        folder = tempfile.mkdtemp(prefix='ldlm-')
-        self.stack.callback(shutil.rmtree, folder, True)
-        return folder
 
     def original_program(self, name):
         program = os.path.join(self.original, name)
@@ -105,7 +85,7 @@ class Place:
         if server:
             self.servers.pop(kind)
             raise AssertionError('the shared server %s has ended: %s' % (kind, server.program.stderr[-4000:]))
-        shared = Place(os.path.dirname(self.ours), self.work, self.servers)
+        shared = Place(self.distribution, self.work, self.servers)
         self.servers[kind] = shared.new_server(kind)
         self.servers[kind].place = shared
         return self.servers[kind]
@@ -126,11 +106,8 @@ class Place:
         return start(kind, grpc or free_port(), ipc_socket, [*options, *arguments], security)
 
     def _serve(self, kind, grpc, ipc_socket, options, security):
-        program = self.start([self.ours + '/claviger', 'serve', '--volatile', '--text-port', 'off', '--grpc-port',
-                              str(grpc), '--http-port', '0', '--ipc-socket', ipc_socket, *options])
-        program.await_ready()
-        grpc, http = (int(program.says(r'(?m)^%s \S*:(\d+)$' % front).group(1)) for front in ('grpc', 'http'))
-        return Server(kind, program, grpc, http, ipc_socket, security)
+        program = self.serve('--text-port', 'off', '--grpc-port', grpc, '--http-port', 0, '--ipc-socket', ipc_socket, *options)
+        return Server(kind, program, program.ports['grpc'], program.ports['http'], ipc_socket, security)
 
     def _ldlm_server(self, kind, grpc, ipc_socket, options, security):
         command = self.original_program('ldlm-server') if kind == 'original' else self.ours + '/ldlm-server'
@@ -138,12 +115,5 @@ class Place:
         http = free_port()
         program = self.start([command, '-l', '127.0.0.1:%d' % grpc, '-r', '127.0.0.1:%d' % http,
                               '--ipc_socket_file', ipc_socket, *options])
-
-        def listens():
-            equal((program.process.poll(), program.stderr if program.process.poll() is not None else ''), (None, ''))
-            with contextlib.suppress(OSError):
-                for port in (grpc, http):
-                    socket.create_connection(('127.0.0.1', port), 1).close()
-                return True
-        wait_until(listens, 'the server to listen', START_TIMEOUT)
+        program.await_ports(grpc, http)
         return Server(kind, program, grpc, http, ipc_socket, security)

@@ -6,15 +6,10 @@ import re
 import shutil
 import subprocess
 
-from cases import BUILD_TIMEOUT, CASES, Skip
-from laboratory import ROOT
+from cases import BUILD_TIMEOUT, CASES, install_step
 from place import HERE, SERVERS
 
 VERSION = '1.1.3'
-
-
-def run(command, **options):
-    return subprocess.run(command, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False, **options)
 
 
 @functools.lru_cache(maxsize=1)
@@ -24,15 +19,10 @@ def prepared(work):
     python = environment + '/bin/python'
     sources = os.path.join(work, 'sdist')
     folder = os.path.join(sources, 'py_ldlm-' + VERSION)
-    pip = [python, '-m', 'pip', '-q', '--disable-pip-version-check']
-    steps = [[ROOT + '/lab/python-env', environment, 'pip==26.3.1', 'py-ldlm[test]==' + VERSION]]
+    install_step('lab/python-env', environment, 'pip==26.3.1', 'py-ldlm[test]==' + VERSION)
     if not os.path.isdir(folder + '/tests'):
-        steps.append([*pip, 'download', '--no-binary', 'py-ldlm', '--no-deps', 'py-ldlm==' + VERSION, '-d', sources])
-    for step in steps:
-        ran = run(step)
-        if ran.returncode != 0:
-            raise Skip('%s: %s' % (step[-1], (ran.stderr.strip().splitlines() or ['failed'])[-1]))
-    if not os.path.isdir(folder + '/tests'):
+        install_step(python, '-m', 'pip', '-q', '--disable-pip-version-check',
+                     'download', '--no-binary', 'py-ldlm', '--no-deps', 'py-ldlm==' + VERSION, '-d', sources)
         shutil.unpack_archive('%s/py_ldlm-%s.tar.gz' % (sources, VERSION), sources)
     # The sources must be imported as installed, not from the folder.
     shutil.rmtree(folder + '/ldlm', ignore_errors=True)
@@ -43,8 +33,8 @@ def published(kind, place):
     python, folder = prepared(place.work)
     env = dict(os.environ, LDLM_ADDRESS=place.server(kind).address,
                PYTHONPATH=os.pathsep.join([HERE, os.path.dirname(HERE), HERE + '/published_wire']))
-    ran = run([python, '-m', 'pytest', '-q', '-p', 'no:cacheprovider', '-p', 'published_plugin', 'tests'], cwd=folder,
-              env=env)
+    ran = subprocess.run([python, '-m', 'pytest', '-q', '-p', 'no:cacheprovider', '-p', 'published_plugin', 'tests'], cwd=folder,
+                         env=env, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
     passed = re.search(r'(\d+) passed', ran.stdout)
     sent = re.search(r'(\d+) requests were answered', ran.stdout)
     if ran.returncode != 0 or not passed or not sent or sent.group(1) == '0':

@@ -1,12 +1,11 @@
 """What all cases need: servers on free ports, and plain connections to them."""
 
-import contextlib
 import os
 import socket
-import subprocess
 
-from cases import START_TIMEOUT, TIMEOUT, equal, free_port, wait_until
-from programs import Program
+from cases import TIMEOUT, equal, wait_until
+from programs import Programs
+from support import free_port
 
 
 class Line:
@@ -68,31 +67,18 @@ def holding(port, name, start):
     raise AssertionError(name + ' was refused 20 times')
 
 
-class Place:
+class Place(Programs):
     """Where the cases run: our distribution, the original's programs, our running server, and what has to be ended."""
 
     def __init__(self, distribution, venv):
-        self.ours = os.path.join(distribution, 'bin')
+        super().__init__(distribution)
         self.original = os.path.join(venv, 'bin')
         self.port = 0
-        self.stack = contextlib.ExitStack()
-
-    def start(self, command, env=None, stdin=subprocess.DEVNULL):
-        program = Program(command, env, stdin)
-        self.stack.callback(program.close)
-        return program
-
-    def run(self, command, env=None):
-        program = self.start(command, env)
-        program.status()
-        return program
 
     def our_server(self):
         """Starts our `claviger serve`; returns the program and the port."""
-        server = self.start([self.ours + '/claviger', 'serve', '--volatile', '--text-port', '0',
-                             '--grpc-port', 'off', '--http-port', 'off'])
-        server.await_ready()
-        return server, int(server.says(r'(?m)^text \S*:(\d+)$').group(1))
+        server = self.serve()
+        return server, server.ports['text']
 
     def original_server(self):
         return self._named_server(self.original)
@@ -104,12 +90,6 @@ class Place:
         # Both log the port that was asked for, so 0 would not tell which it is.
         port = free_port()
         server = self.start([folder + '/tcpnetlock_server', '--port', str(port)])
-
-        def answers():
-            equal(server.process.poll(), None)
-            try:
-                return ask(port, '.ping') == 'pong'
-            except OSError:
-                return False
-        wait_until(answers, 'the server to answer', START_TIMEOUT)
+        server.await_ports(port)
+        equal(ask(port, '.ping'), 'pong')
         return server, port

@@ -2,8 +2,9 @@
 
 import signal
 
-from cases import START_TIMEOUT, case, contains, equal, free_port
+from cases import START_TIMEOUT, case, contains, equal
 from harness import Line, ask, holding, is_held, wait_free
+from support import free_port
 
 
 def do(place, *arguments, env=None):

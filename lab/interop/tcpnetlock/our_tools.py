@@ -4,8 +4,9 @@ import os
 import signal
 import tempfile
 
-from cases import case, contains, equal, free_port, wait_until
+from cases import case, contains, equal, wait_until
 from harness import Line, holding, is_held, wait_free
+from support import free_port
 
 def port_of(place, kind):
     """The port of a server that is not ended by the case: our shared one, or an original one."""

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import sys
 
-from cases import BUILD_TIMEOUT, Skip, case
+from cases import Skip, case, install_step
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 LAB = os.path.dirname(os.path.dirname(HERE))
@@ -15,10 +15,7 @@ VERSION = '0.1.8'
 
 
 def pip(*arguments):
-    command = [sys.executable, '-m', 'pip', '-q', '--disable-pip-version-check', *arguments]
-    ran = subprocess.run(command, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
-    if ran.returncode != 0:
-        raise Skip('pip %s: %s' % (arguments[0], (ran.stderr.strip().splitlines() or ['failed'])[-1]))
+    install_step(sys.executable, '-m', 'pip', '-q', '--disable-pip-version-check', *arguments)
 
 
 def prepared():
@@ -37,7 +34,7 @@ def prepared():
 def published(place, files, server, tools):
     """Runs test files; `server` and `tools` say whose programs are tested: 'ours' or 'original'."""
     folder = prepared()
-    env = dict(os.environ, PYTHONPATH=HERE + os.pathsep + os.path.dirname(HERE),
+    env = dict(os.environ, PYTHONPATH=HERE + os.pathsep + LAB,
                PYTHONDONTWRITEBYTECODE='1', CLAVIGER_BIN=place.ours,
                CLAVIGER_SERVER=server, ORIGINAL_PYTHON=sys.executable,
                PATH=os.path.dirname(sys.executable) + os.pathsep + os.environ['PATH'])

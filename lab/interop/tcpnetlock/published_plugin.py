@@ -2,11 +2,9 @@
 
 import os
 import socket
-import subprocess
-import time
 import types
 
-from cases import START_TIMEOUT, free_port
+from support import Program, free_port
 from tcpnetlock.server import server as original
 
 
@@ -32,19 +30,11 @@ class OurServer:
             port = free_port()
         self.port = port
         self._context = types.SimpleNamespace(_locks=HeldNames(host, port))
-        self.process = subprocess.Popen(
-            [os.environ['CLAVIGER_BIN'] + '/tcpnetlock_server', '--listen', host, '--port', str(port)])
-        deadline = time.monotonic() + START_TIMEOUT
-        while time.monotonic() < deadline and self.process.poll() is None:
-            try:
-                socket.create_connection((host, port), 1).close()
-                return
-            except OSError:
-                time.sleep(0.05)
-        raise OSError('our server does not listen')
+        self.program = Program(os.environ['CLAVIGER_BIN'] + '/tcpnetlock_server', '--listen', host, '--port', port)
+        self.program.await_ports(port)
 
     def serve_forever(self):
-        assert self.process.wait() == 0
+        assert self.program.process.wait() == 0
 
 
 def pytest_configure():
