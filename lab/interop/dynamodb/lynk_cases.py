@@ -42,9 +42,10 @@ def contention(place):
 @case('two who hold different locks are caught in one section: the proof of the cases that contend')
 def caught(place):
     file = os.path.join(place.folder(), 'count')
-    answers = [call.answer(timeout=60) for call in [
-        party(place, who, 'lynk').send('contend', name=fresh(), times=times, file=file, section=0.5)
-        for who, times in (('lynk', 4), ('ours', 6))]]
+    # Both are opened first, because one could be done before the driver of the other has started.
+    rounds = [(party(place, 'lynk', 'lynk'), 4), (party(place, 'ours', 'lynk'), 6)]
+    calls = [who.send('contend', name=fresh(), times=times, file=file, section=0.5) for who, times in rounds]
+    answers = [call.answer(timeout=60) for call in calls]
     caught_ones = [answer.raised for answer in answers if answer.raised]
     assert caught_ones and set(caught_ones) <= {'FileExistsError', 'FileAlreadyExistsException'}, answers
 
