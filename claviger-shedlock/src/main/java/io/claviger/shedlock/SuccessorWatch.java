@@ -52,14 +52,16 @@ final class SuccessorWatch {
     }
 
     private void changed(LockChange change) {
-        if (change instanceof LockChange.Granted granted) {
-            saw(granted.holder());
-        } else if (change instanceof LockChange.Snapshot snapshot) {
-            if (hasSnapshot.getAndSet(true) && client.capabilities().contains(Capability.PUSHED_CHANGES)) {
-                // The watch has missed changes.
-                close();
+        switch (change) {
+            case LockChange.Granted granted -> saw(granted.holder());
+            case LockChange.Snapshot snapshot -> {
+                if (hasSnapshot.getAndSet(true) && client.capabilities().contains(Capability.PUSHED_CHANGES)) {
+                    // The watch has missed changes.
+                    close();
+                }
+                snapshot.holders(released.name()).forEach(this::saw);
             }
-            snapshot.holders(released.name()).forEach(this::saw);
+            case LockChange.Ended _ -> {}
         }
     }
 
