@@ -4,6 +4,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 MVN=${MVN:-mvn}
 JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
 PIDS=()
+STARTED_DATABASES=()
 mkdir -p lab/target
 
 # Ends what a script has started, by process id, however the script ends.
@@ -16,7 +17,14 @@ end_started() {
     wait "$pid" 2>/dev/null || true
   done
 }
-trap end_started EXIT
+
+stop_databases() {
+  local folder
+  for folder in "${STARTED_DATABASES[@]}"; do
+    if [ -e "$folder/port" ]; then lab/database stop "$folder"; else rm -rf "$folder"; fi
+  done
+}
+trap 'end_started; stop_databases' EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
@@ -43,38 +51,26 @@ build_distribution() {
   $DIST/lib/make-archive --if-missing
 }
 
-# Starts a server on a free port and sets TEXT_PORT and SERVER_PID. CLAVIGER_JAVA_OPTS go to its JVM.
+# Starts a server on free ports, and sets TEXT_PORT, HTTP_PORT and SERVER_PID: start_claviger LOG OPTION...
+# It has an HTTP port only with WITH_HTTP=1. CLAVIGER_JAVA_OPTS go to its JVM.
 start_claviger() {
-  local log=lab/target/claviger.log
+  local http=off
+  [ -z "${WITH_HTTP:-}" ] || http=0
   build_distribution
-  : >$log
-  echo "+ claviger serve --volatile --text-port 0 --grpc-port off --http-port off --ipc-socket off"
-  "$DIST/bin/claviger" serve --volatile --text-port 0 --grpc-port off --http-port off --ipc-socket off \
-    >$log 2>&1 &
+  : >"$1"
+  "$DIST/bin/claviger" serve "${@:2}" --text-port 0 --grpc-port off --http-port $http --ipc-socket off >"$1" 2>&1 &
   SERVER_PID=$!
   PIDS+=("$SERVER_PID")
-  wait_for_line "$log" '^ready$'
-  TEXT_PORT=$(sed -n 's/^text .*://p' $log)
+  wait_for_line "$1" '^ready$'
+  TEXT_PORT=$(sed -n 's/^text .*://p' "$1") HTTP_PORT=$(sed -n 's/^http .*://p' "$1")
 }
 
-# Starts a server of the native protocol on a free port, and sets URI and SERVER_PID (0 if URI names what to measure).
-start_native() {
-  SERVER_PID=${SERVER_PID:-0}
-  if [ -n "${URI:-}" ]; then
-    return
-  fi
-  local log=lab/target/claviger.log
-  build_distribution
-  : >$log
-  echo "+ claviger serve --volatile --text-port 0 --grpc-port off --http-port off --ipc-socket off"
-  "$DIST/bin/claviger" serve --volatile --text-port 0 --grpc-port off --http-port off --ipc-socket off >$log 2>&1 &
-  SERVER_PID=$!
-  PIDS+=("$SERVER_PID")
-  wait_for_line "$log" '^ready$'
-  local port
-  port=$(sed -n 's/^text .*://p' $log)
-  [ -n "$port" ] || { echo "the server has no line 'text HOST:PORT': $(tr '\n' ' ' <$log)" >&2; return 1; }
-  URI=claviger://127.0.0.1:$port
+# Starts a server of lab/database in TMPDIR, and sets DB_FOLDER, DB_PORT and DB_URL, which is for JDBC: start_database KIND
+start_database() {
+  DB_FOLDER=$(mktemp -d)
+  STARTED_DATABASES+=("$DB_FOLDER")
+  DB_URL=$(lab/database start "$1" "$DB_FOLDER") || return
+  DB_PORT=$(cat "$DB_FOLDER/port")
 }
 
 # Starts BUSY processes that never sleep, but give way to all others. So the cores are awake, as beside other work.
