@@ -7,14 +7,13 @@ import contextlib
 import http.client
 import os
 import signal
-import subprocess
 import threading
 import time
 from pathlib import Path
 
 from host import Host
 from record import NEVER, Life
-from support import PATIENCE_SECONDS, Failure, free_port
+from support import PATIENCE_SECONDS, Failure, Program, environment, free_port
 
 
 def processes_of(session: int) -> list[int]:
@@ -39,15 +38,8 @@ class Instance:
         self.name = name
         self.life = Life(name, time.time())
         self.gets_requests = False
-        with log.open("ab") as output:
-            self._process = subprocess.Popen(
-                [host.start_program],
-                env={**os.environ, **variables, "INSTANCE": name, "PORT": str(self._port)},
-                stdin=subprocess.DEVNULL,
-                stdout=output,
-                stderr=output,
-                start_new_session=True,
-            )
+        env = environment(**variables, INSTANCE=name, PORT=str(self._port))
+        self._process = Program(host.start_program, env=env, log=log, start_new_session=True).process
         self._watch = threading.Thread(target=self._note_end, daemon=True)
         self._watch.start()
 

@@ -9,10 +9,8 @@ from __future__ import annotations
 import bisect
 import math
 import os
-import subprocess
 import sys
 import time
-from pathlib import Path
 
 from record import Delay
 
@@ -59,13 +57,8 @@ class Clock:
         return periods
 
 
-def start_probe(output: Path) -> subprocess.Popen[bytes]:
-    """Starts a process that appends the fields of each `Delay` to a file. A thread would also measure Python's global lock."""
-    with output.open("ab") as lines:
-        return subprocess.Popen([sys.executable, "-B", __file__, output.with_suffix(".disk")], stdout=lines)
-
-
 def probe(disk: str) -> None:
+    """Prints the fields of each `Delay`. It runs in a process, because a thread would also measure Python's global lock."""
     file = os.open(disk, os.O_WRONLY | os.O_CREAT)
     parent = os.getppid()
     end = time.time()

@@ -7,7 +7,6 @@ import json
 import os
 import re
 import secrets
-import subprocess
 import time
 from abc import ABC, abstractmethod
 from datetime import datetime
@@ -15,7 +14,7 @@ from pathlib import Path
 
 from database import Database
 from host import Host
-from support import free_port, run
+from support import Server, environment, free_port, run
 from tools import Proxies, Tools
 
 # A server follows its access file within this time.
@@ -180,7 +179,7 @@ class Servers(Store):
 class TlsServer(Servers):
     """The locks are on one server, with the certificates of `claviger certs init`."""
 
-    _process: subprocess.Popen[bytes] | None = None
+    _server: Server | None = None
 
     def start(self) -> None:
         self._prepare(1)
@@ -194,24 +193,14 @@ class TlsServer(Servers):
         return {"server": self.folder / "server.log"}
 
     def crash(self) -> None:
-        if self._process:
-            self._process.kill()
-            self._process.wait()
+        if self._server:
+            self._server.close()
 
     def resume(self) -> float:
-        options = {
-            "data-dir": self.folder / "data",
-            "tls-cert": self.folder / "certs/server.pem",
-            "tls-key": self.folder / "certs/server-key.pem",
-            "text-port": self._text_ports[0],
-            "http-port": self._http_ports[0] if self._http_ports else "off",
-            "grpc-port": "off",
-            "ipc-socket": "off",
-        }
-        command = [str(self.tools.claviger), "serve", *(f"--{name}={value}" for name, value in options.items())]
-        with self.logs()["server"].open("ab") as log:
-            variables = {**os.environ, **self._server_variables()}
-            self._process = subprocess.Popen(command, env=variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        options: list[object] = ["--data-dir", self.folder / "data", "--text-port", self._text_ports[0]]
+        options += ["--http-port", self._http_ports[0]] if self._http_ports else []
+        options += ["--tls-cert", self.folder / "certs/server.pem", "--tls-key", self.folder / "certs/server-key.pem"]
+        self._server = Server(self.tools.claviger, *options, env=environment(**self._server_variables()), log=self.logs()["server"])
         self.proxies.call("heal")
         self.await_grant()
         return time.time()

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-import os
-import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -14,11 +13,11 @@ from facts import RECOVERY_SECONDS, recovery
 from host import ROOT, Host
 from instance import Instance
 from load import Load
-from machine import Clock, start_probe
+from machine import Clock
 from observer import Observer
 from record import NEVER, Record, Span, Work
 from stores import STORES
-from support import Failure, free_port
+from support import Failure, Program, environment, free_port
 from tools import Proxies, Tools
 
 INSTANCES = 3
@@ -35,8 +34,7 @@ class Trial:
         self.instances: list[Instance] = []
         self.with_old_password: list[Instance] = []
         """The instances that may still send an old password, since an idle HTTP client notices the change only at its next call."""
-        self.proxies = Proxies(tools)
-        cleanup.callback(self.proxies.close)
+        self.proxies = cleanup.enter_context(Proxies(tools))
         self._database = Database(folder / "database")
         cleanup.callback(self._database.close)
         self._database.start()
@@ -46,9 +44,7 @@ class Trial:
         cleanup.callback(self.store.close)
         self.store.start()
         self._service = self._start_service()
-        probe = start_probe(folder / "probe")
-        cleanup.callback(probe.wait)
-        cleanup.callback(probe.kill)
+        cleanup.enter_context(Program(sys.executable, "-B", "lab/trial/machine.py", folder / "probe.disk", log=folder / "probe", stderr=None))
         self._observer = Observer(host, self.store, self.record)
         cleanup.callback(self._observer.close)
         self._observer.follow_probe(folder / "probe")
@@ -62,11 +58,8 @@ class Trial:
         if not program.exists():
             return {}
         variables = {"SERVICE_PORT": str(free_port())}
-        with (self.folder / "service.log").open("wb") as log:
-            environment = {**os.environ, **variables, "BUILD": str(self._build), "FOLDER": str(self.folder)}
-            service = subprocess.Popen([program], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self._cleanup.callback(service.wait)
-        self._cleanup.callback(service.kill)
+        env = environment(**variables, BUILD=str(self._build), FOLDER=str(self.folder))
+        self._cleanup.enter_context(Program(program, env=env, log=self.folder / "service.log"))
         return variables
 
     def _follow_store(self) -> None:
