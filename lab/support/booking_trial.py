@@ -13,8 +13,8 @@ from http.client import HTTPConnection, HTTPException
 from itertools import count
 from pathlib import Path
 
-from support import PATIENCE_SECONDS, ROOT, Failure, free_port, run
-from support.commit_relay import PLAIN_TEXT, Relay
+from support import PATIENCE_SECONDS, ROOT, Database, Failure, free_port, shell
+from support.commit_relay import CommitRelay
 
 SHOP = "examples/spring-shop"
 # All users send the same keys.
@@ -25,8 +25,7 @@ RETRIED = (NO_RESPONSE, 409, 503)
 
 def build_shop() -> list[str]:
     """Returns the arguments of java that start the shop. MySQL's driver comes from the laboratory, which must be built."""
-    build = f". lab/bench/common.sh; $MVN -B -q process-classes -pl {SHOP} -am -Dspotless.check.skip=true"
-    run("bash", "-c", build, timeout=10 * PATIENCE_SECONDS)
+    shell(f"$MVN -B -q process-classes -pl {SHOP} -am -Dspotless.check.skip=true >&2")
     driver = [jar for jar in (ROOT / "lab/target/classpath").read_text().split(os.pathsep) if "mysql-connector-j" in jar]
     class_path = os.pathsep.join([f"{ROOT / SHOP}/target/classes", (ROOT / SHOP / "target/classpath").read_text(), *driver])
     return ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", class_path, "io.claviger.examples.booking.BookingShop"]
@@ -48,14 +47,14 @@ def exchange(port: int, user: str, key: str | None) -> tuple[int, str]:
 class BookingTrial:
     """The trial on one database. Each start of an instance runs the guide's SQL again."""
 
-    def __init__(self, command: list[str], kind: str, url: str, seed: int, folder: Path) -> None:
-        self.kind, self.url, self.log = kind, url + PLAIN_TEXT[kind], folder / f"shop-{kind}.log"
+    def __init__(self, command: list[str], database: Database, seed: int, folder: Path) -> None:
+        self.kind, self.log = database.kind, folder / f"shop-{database.kind}.log"
         self.choices = random.Random(seed)
-        self.relay = Relay(int(url.split(":")[3].split("/")[0]), self.choices)
+        self.relay = CommitRelay(database, self.choices)
         on_postgresql, on_mysql = re.findall(r"(?s)```sql\n(.*?)```", (ROOT / "docs/exactly-once.md").read_text("utf-8"))
         own_tables = (ROOT / "examples/spring-shop/src/main/resources/booking.sql").read_text("utf-8")
         schema = folder / "shop.sql"
-        schema.write_text((on_postgresql if kind == "postgresql" else on_mysql) + own_tables)
+        schema.write_text((on_postgresql if self.kind == "postgresql" else on_mysql) + own_tables)
         # Without the outbox's job, every cut commit is that of a POST.
         self.command = [*command, "--scheduling=false", f"--spring.sql.init.schema-locations={schema.as_uri()}"]
         self.ports = [free_port(), free_port()]
@@ -101,7 +100,7 @@ class BookingTrial:
 
     async def disturb(self, kills: int, cuts: int) -> None:
         for stage in range(1, kills + 2):
-            while sum(self.relay.cuts.values()) < cuts * stage / (kills + 1):
+            while len(self.relay.cuts) < cuts * stage / (kills + 1):
                 await asyncio.sleep(0.01)
             if stage <= kills:
                 port = self.choices.choice(self.ports)
@@ -127,18 +126,15 @@ class BookingTrial:
         return violations
 
     async def run(self, kills: int, cuts: int) -> list[str]:
-        server = await asyncio.start_server(self.relay.serve, "127.0.0.1", 0)
-        url = self.url.replace(f":{self.relay.port}/", f":{server.sockets[0].getsockname()[1]}/")
-        self.command.append(f"--spring.datasource.url={url}")
+        self.command.append(f"--spring.datasource.url={self.relay.url}")
         try:
             for port in self.ports:
                 await asyncio.wait_for(self.start(port), PATIENCE_SECONDS)
             work = asyncio.gather(self.disturb(kills, cuts), *map(self.book, USERS))
             await asyncio.wait_for(work, PATIENCE_SECONDS * (1 + kills) + cuts)
-            print(f"{self.kind}, bookings: {kills} kills, {dict(self.relay.cuts)}")
+            print(f"{self.kind}, bookings: {kills} kills, {dict(Counter(self.relay.cuts))}")
             return await self.judge()
         finally:
             for port in self.instances:
                 await self.kill(port)
-            server.close()
             self.threads.shutdown()

@@ -1,47 +1,32 @@
 """A relay that loses the commits of a JDBC client, or their replies."""
 
-import asyncio
 import random
 import re
-from collections import Counter
-from contextlib import suppress
+import socket
+import time
+
+from support.databases import Database
+from support.relay import Link, Relay
 
 COMMIT = re.compile(rb"(?<!auto)commit(?!ted)", re.IGNORECASE)
 # The relay must see each COMMIT.
 PLAIN_TEXT = {"postgresql": "&sslmode=disable&prepareThreshold=0", "mariadb": "", "mysql": "&sslMode=DISABLED&allowPublicKeyRetrieval=true"}
 
 
-class Relay:
-    """Passes connections on to the database, and cuts some of them at a COMMIT."""
+class CommitRelay(Relay):
+    """Passes connections on to a database, and cuts some of them at a COMMIT. `url` is the JDBC URL that leads through it."""
 
-    def __init__(self, port: int, choices: random.Random) -> None:
-        self.port, self.choices = port, choices
-        self.cuts: Counter[str] = Counter()
-        self.tasks: list[object] = []  # The event loop keeps only weak references.
+    def __init__(self, database: Database, choices: random.Random) -> None:
+        super().__init__(database.port)
+        self.url = database.url.replace(f":{database.port}/", f":{self.port}/") + PLAIN_TEXT[database.kind]
+        self.choices = choices
+        self.cuts: list[str] = []
 
-    async def serve(self, client_in: asyncio.StreamReader, client_out: asyncio.StreamWriter) -> None:
-        server_in, server_out = await asyncio.open_connection("127.0.0.1", self.port)
-        replies = asyncio.create_task(self.forward(server_in, client_out))
-        self.tasks += [asyncio.current_task(), replies]
-        with suppress(OSError):
-            while data := await client_in.read(65536):
-                if COMMIT.search(data) and self.choices.random() < 0.25:
-                    kind = self.choices.choice(["commits lost", "replies lost", "commits late"])
-                    self.cuts[kind] += 1
-                    replies.cancel()
-                    client_out.transport.abort()
-                    if kind != "commits lost":
-                        await asyncio.sleep(0.3 if kind == "commits late" else 0)
-                        server_out.write(data)
-                        await server_in.read(65536)
-                    break
-                server_out.write(data)
-        replies.cancel()
-        server_out.close()
-
-    @staticmethod
-    async def forward(source: asyncio.StreamReader, target: asyncio.StreamWriter) -> None:
-        with suppress(OSError):
-            while data := await source.read(65536):
-                target.write(data)
-        target.close()
+    def passes(self, link: Link, data: bytes, is_request: bool) -> bool:
+        if not (is_request and COMMIT.search(data) and self.choices.random() < 0.25):
+            return True
+        kind = self.choices.choice(["commits lost", "replies lost", "commits late"])
+        self.cuts.append(kind)
+        link.client.shutdown(socket.SHUT_RDWR)
+        time.sleep(0.3 if kind == "commits late" else 0)
+        return kind != "commits lost"
