@@ -1,6 +1,6 @@
 # Runs each program of Claviger. Build the packages first, with deploy/package:
 #   docker build -t claviger -f deploy/Dockerfile target/packages
-FROM debian:bookworm-slim
+FROM debian:trixie-slim
 
 # The user id is that of LDLM's image, so its volumes can be used.
 COPY claviger_*.deb /tmp/

@@ -31,7 +31,7 @@ jobs:
     steps:
       - name: Install what the next steps need
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends bzip2 ca-certificates curl git procps
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The checks of compatibility and the crash tests build releases from the history.
           fetch-depth: 0
@@ -39,7 +39,7 @@ jobs:
       - uses: ./.github/actions/languages
       - run: git config --global --add safe.directory '*' && .ci/run ${{ matrix.lane }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: reports-of-${{ matrix.lane }}
           path: "**/target/surefire-reports"

@@ -3,7 +3,7 @@ description: Puts the languages and Maven on the path, in the versions that CONT
 runs:
   using: composite
   steps:
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none
     - shell: bash
