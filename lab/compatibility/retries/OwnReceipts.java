@@ -34,8 +34,8 @@ public class OwnReceipts {
 
     /** Prints a line for each call: its confirmation or {@code refused}, and the methods that have run. */
     public static void main(String[] args) {
-        try (var context =
-                SpringApplication.run(OwnReceipts.class, "--claviger.url=local:", "--spring.datasource.url=" + args[0])) {
+        try (var context = SpringApplication.run(
+                OwnReceipts.class, "--claviger.url=local:", "--spring.datasource.url=" + args[0])) {
             OwnReceipts service = context.getBean(OwnReceipts.class);
             for (int i = 2; i < args.length; i += 3) {
                 List<String> ran = new ArrayList<>();

@@ -94,6 +94,19 @@ class RepeatedRunsTest {
     }
 
     @Test
+    void O47_onlyANewerGapIsReported_whileAnOlderOneIsOpen() throws Exception {
+        for (int days : List.of(-6, -4, -3, -1, 0)) {
+            succeed(days);
+        }
+        assertThat(start("--once " + day(-2), "").status()).isZero();
+        assertThat(hosts.check(1)).contains("1 run was missed or failed: " + day(-5));
+        hosts.claviger(0, "once", "forget", "job", day(-2));
+        assertThat(hosts.check(1)).contains("missed or failed: " + day(-2));
+        assertThat(start("--once " + day(-5), "").status()).isZero();
+        assertThat(hosts.check(1)).isEmpty();
+    }
+
+    @Test
     void O47_aRecoveryNamesTheGap_andAMuteSwallowsIt() throws Exception {
         succeed(-6);
         assertThat(hosts.check(1)).contains("overdue");

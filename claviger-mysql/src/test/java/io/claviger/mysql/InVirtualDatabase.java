@@ -21,9 +21,14 @@ abstract class InVirtualDatabase {
         server = TestMySql.shared();
         name = server.newDatabase(MySqlSchema.sql());
         pool = VirtualDatabase.pool(server.jdbcUrl("mariadb", name), config -> {});
-        database = new VirtualDatabase(pool);
+        database = new VirtualDatabase(pool, sharing());
         a = database.open();
         b = database.open();
+    }
+
+    /** Returns when the clients of {@link #database} share statements. */
+    Sharing sharing() {
+        return Sharing.OFF;
     }
 
     @AfterEach

@@ -20,15 +20,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the control row: the pause after a failover or a restore, and the format. */
+/** Tests the control row: the pause after a failover or a restore, and the format. A busy client shares its statements. */
+@ParameterizedClass
+@EnumSource(names = {"OFF", "ALWAYS"})
 @SuppressWarnings("MemberName")
 class PauseTest extends InVirtualDatabase {
     /** The tables as a replica has them that has missed the newest grants. */
     private static final String FAILOVER =
             "DELETE FROM claviger WHERE id LIKE 'L%'; UPDATE claviger_control SET server_id = 77";
+
+    private final Sharing sharing;
+
+    PauseTest(Sharing sharing) {
+        this.sharing = sharing;
+    }
+
+    @Override
+    Sharing sharing() {
+        return sharing;
+    }
 
     private Duration remainingPause() {
         return database.config(database.source()).build().remainingPause();
