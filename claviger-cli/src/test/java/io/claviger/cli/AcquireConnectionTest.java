@@ -172,7 +172,7 @@ class AcquireConnectionTest {
             try (RawSocket older = accept(port, 2)) {
                 assertThat(older.isEnd()).isTrue();
             }
-            assertFails(acquire.result(), 125, "0.4.0 or newer", "Upgrade the server first");
+            assertFails(acquire.result(), 125, "0.8.0 or newer", "Upgrade the server first");
             assertThat(commands.file()).doesNotExist();
         }
     }

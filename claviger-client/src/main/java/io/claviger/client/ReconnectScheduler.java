@@ -44,9 +44,6 @@ final class ReconnectScheduler {
     /** How long one of several servers may take to accept the client if it is known to run: 5 s. */
     private static final long SLOW_NANOS = 5_000_000_000L;
 
-    /** How long the first of several old servers may be silent in a reconnection: 2.5 s, more than a password can be delayed. */
-    private static final long FIRST_SILENCE_NANOS = 2_500_000_000L;
-
     /** These timeouts double each time that a server exceeds them, but only this often. */
     private static final int MAX_DOUBLINGS = 3;
 
@@ -290,16 +287,12 @@ final class ReconnectScheduler {
                 // While a session is alive, a new connection may still save it.
                 return alive ? connectNanos << doublings : firstResponseNanos;
             }
-            boolean runs = pingedAttempt == attempts;
-            if (!runs && pingedAttempt != 0 && opened.isDone()) {
-                return ClientSettings.PING_TIMEOUT_NANOS << doublings;
+            if (pingedAttempt == attempts) {
+                return opened.isDone() ? SLOW_NANOS << doublings : firstResponseNanos;
             }
-            // The servers may be too old to respond to pings, so the client leaves only one of them early.
-            boolean mayLeave = !runs && !servers.wasAnySilent();
-            if (!opened.isDone()) {
-                return mayLeave ? ClientSettings.PING_TIMEOUT_NANOS : firstResponseNanos;
-            }
-            return mayLeave ? FIRST_SILENCE_NANOS : SLOW_NANOS << doublings;
+            // The first session has little time for its rounds, so a slow network must show at the second server.
+            int silences = opened.isDone() ? doublings : Math.min(servers.allSilences(), MAX_DOUBLINGS);
+            return ClientSettings.PING_TIMEOUT_NANOS << silences;
         }
     }
 

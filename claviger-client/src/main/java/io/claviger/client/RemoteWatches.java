@@ -137,16 +137,17 @@ final class RemoteWatches {
         if (feed == null) {
             return;
         }
-        if (response instanceof Response.Changes changes) {
-            feed.received(changes);
-        } else if (response instanceof Response.WatchRefused refused) {
-            RejectedException failure = new RejectedException(refused.message());
-            feed.fail(
-                    switch (refused.reason()) {
-                        case NOT_ALLOWED -> EngineErrorTranslator.notAllowed(refused.message());
-                        case TOO_MANY -> Reasons.attach(failure, AccessDenialReason.LIMIT);
-                        case TOO_LARGE -> failure;
-                    });
+        switch (response) {
+            case Response.Changes changes -> feed.received(changes);
+            case Response.WatchRefused refused -> {
+                RejectedException failure = new RejectedException(refused.message());
+                feed.fail(
+                        switch (refused.reason()) {
+                            case NOT_ALLOWED -> EngineErrorTranslator.notAllowed(refused.message());
+                            case TOO_MANY -> Reasons.attach(failure, AccessDenialReason.LIMIT);
+                            case TOO_LARGE -> failure;
+                        });
+            }
         }
     }
 

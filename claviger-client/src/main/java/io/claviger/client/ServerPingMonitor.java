@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A client with several servers pings while it waits for a response, a grant or a change. If a ping times out,
  * another server may lead (L7). An idle holder sends no pings, because its next heartbeat starts them in time. A
  * session that is bound to its connection cannot move, so its holder stays as long as it may rely on its grants (S18).
- * Older servers do not respond to pings, and never count as silent here.
  *
  * <p>Time is counted in ticks of a timer, so that a pause of this process does not count as silence of the server. Thread-safe.
  */
@@ -60,7 +59,6 @@ final class ServerPingMonitor {
     private TimeSource.@Nullable Timer timer;
 
     private boolean running;
-    private boolean serverSupportsPings;
     private boolean frameReceived;
     private int connections;
     private long startNanos;
@@ -83,7 +81,7 @@ final class ServerPingMonitor {
 
     /**
      * Returns whether this client sends pings. Then each connection begins with one, which shows whether its server
-     * responds to them.
+     * runs.
      */
     boolean isEnabled() {
         return bound || multipleServers;
@@ -99,7 +97,6 @@ final class ServerPingMonitor {
 
     synchronized void stop() {
         running = false;
-        serverSupportsPings = false;
         if (timer != null) {
             timer.cancel();
             timer = null;
@@ -117,9 +114,8 @@ final class ServerPingMonitor {
     }
 
     /** Records a frame from the server. */
-    synchronized void received(boolean isPingResponse) {
+    synchronized void received() {
         frameReceived = true;
-        serverSupportsPings |= isPingResponse;
     }
 
     /** Returns whether a ping has been pending for so long that a holder would give up. */
@@ -150,7 +146,7 @@ final class ServerPingMonitor {
             silentTicks = frameReceived ? 0 : silentTicks + 1;
             pingTick = frameReceived ? 0 : pingTick;
             frameReceived = false;
-            if (!serverSupportsPings || (pingTick == 0 && silentTicks < pingAfter)) {
+            if (pingTick == 0 && silentTicks < pingAfter) {
                 return;
             }
             if (pingTick == 0) {

@@ -57,7 +57,8 @@ final class ServerSelector {
         return silences[current];
     }
 
-    boolean wasAnySilent() {
-        return Arrays.stream(silences).anyMatch(count -> count > 0);
+    /** Returns how often any server was silent in that time. */
+    int allSilences() {
+        return Arrays.stream(silences).sum();
     }
 }

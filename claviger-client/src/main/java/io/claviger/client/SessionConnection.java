@@ -253,7 +253,7 @@ final class SessionConnection {
                         false, "the server sent what the protocol does not allow: " + invalid.getMessage()));
                 return;
             }
-            pings.received(frame.responses().isEmpty());
+            pings.received();
             if (frame.responses().isEmpty()) {
                 listener.pingAnswered();
             }

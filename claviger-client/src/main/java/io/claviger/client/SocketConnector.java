@@ -250,7 +250,7 @@ final class SocketConnector implements Connector {
         return isTooOld
                 ? new Response.Closed(
                         true,
-                        "this client needs a server of 0.4.0 or newer. Upgrade the server first, or all nodes of its cluster")
+                        "this client needs a server of 0.8.0 or newer. Upgrade the server first, or all nodes of its cluster")
                 : response;
     }
 

@@ -128,7 +128,7 @@ class ConnectErrorsTest {
         try (ServerSocket old = answering(Optional.of(new String(frame.toByteArray(), StandardCharsets.US_ASCII)))) {
             assertThat(trouble(RemoteConfig.builder(), old.getLocalPort()))
                     .isInstanceOf(RejectedException.class)
-                    .hasMessageContainingAll("0.4.0 or newer", "Upgrade the server first");
+                    .hasMessageContainingAll("0.8.0 or newer", "Upgrade the server first");
         }
     }
 

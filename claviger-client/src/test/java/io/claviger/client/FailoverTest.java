@@ -155,11 +155,8 @@ class FailoverTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, true", "3, true", "3, false"})
-    void L10_aDelayedPasswordCheckCostsNoLock(int nodes, boolean responsesPings) {
-        if (!responsesPings) {
-            network.ignorePings();
-        }
+    @ValueSource(ints = {1, 3})
+    void L10_aDelayedPasswordCheckCostsNoLock(int nodes) {
         VirtualClient client = client(NODES.subList(0, nodes));
         Lease lease = take(client, "x", lease(5));
         network.delayPasswords(Duration.ofSeconds(2));
@@ -197,14 +194,13 @@ class FailoverTest {
     }
 
     @Test
-    void aServerThatIgnoresPingsIsNotLeft() {
-        network.ignorePings();
-        take(client(NODES), "x", LockOptions.DEFAULT);
-        VirtualClient waiter = client(NODES);
-        CompletableFuture<Lease> waiting = ask(waiter, "x", LockOptions.DEFAULT);
-        pass(30_000);
-        assertThat(waiting).isNotDone();
-        assertThat(waiter.connections).hasValue(1);
+    void L7_aNewClientLeavesTwoFrozenNodes() {
+        network.freezeNode(A, true);
+        network.freezeNode(B, true);
+        CompletableFuture<Void> opened =
+                network.unopened(RemoteConfig.builder().servers(NODES)).backend.open();
+        assertThat(millisUntil(opened::isDone, 20_000)).isLessThan(3_500);
+        assertThat(opened).isCompleted();
     }
 
     @Test

@@ -77,7 +77,6 @@ final class VirtualNetwork implements ContractBackend {
     final Map<ServerAddress, Connector.Ending> strangers = new ConcurrentHashMap<>();
 
     private volatile Duration passwordDelay = Duration.ZERO;
-    private volatile boolean responsesPings = true;
 
     /** Whether new connections lead to a server from before watches, which refuses their requests. */
     volatile boolean lacksWatches;
@@ -204,11 +203,6 @@ final class VirtualNetwork implements ContractBackend {
     /** Delays the password check of new connections, as a server does after wrong passwords. */
     void delayPasswords(Duration delay) {
         passwordDelay = delay;
-    }
-
-    /** Makes the server ignore pings, as older servers do. */
-    void ignorePings() {
-        responsesPings = false;
     }
 
     /** Breaks all connections. Both sides notice. */
@@ -613,9 +607,7 @@ final class VirtualNetwork implements ContractBackend {
             @Override
             public void send(ByteBuffer frame) {
                 lostToClient |= owner.toClientLost;
-                if (!lostToClient
-                        && (responsesPings
-                                || !ServerFrame.read(body(frame), 0).responses().isEmpty())) {
+                if (!lostToClient) {
                     ByteReader body = body(old ? withOldLevel(ServerFrame.read(body(frame), 0)) : frame);
                     toClient.add(() -> {
                         if (!clientEnded) {

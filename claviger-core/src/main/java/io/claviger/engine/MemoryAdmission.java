@@ -36,28 +36,42 @@ record MemoryAdmission(MachineState state) {
 
     /** Returns whether the data that a command would store fits. A retry stores nothing. */
     boolean hasRoomFor(Command command) {
-        if (command instanceof Command.OpenSession open) {
-            long needed = SessionState.bytesOf(open.label()) + WINDOW_BYTES;
-            return fits(state.shareOf(open.address()), needed);
-        }
-        if (command instanceof Command.Acquire acquire) {
-            SessionState session = senderOfNew(command);
-            return session == null
-                    || fits(session.share, bytesOf(acquire, session))
-                    || state.claims.find(acquire.key()) != null;
-        }
-        if (command instanceof Command.Adopt adopt) {
-            SessionState session = senderOfNew(command);
-            long needed = session == null ? 0 : growth(adopt, session);
-            return session == null || needed <= 0 || fits(session.share, needed);
-        }
-        if (command instanceof Command.PutRecord put && senderOfNew(command) != null) {
-            RecordState present = state.records.find(put.key());
-            long needed = new RecordState(put.key(), put.value(), 0, 0).size() - (present == null ? 0 : present.size());
-            // The engine gives its own reason if the records exceed their own limit.
-            return needed <= 0 || needed <= freeBytes() || state.records.bytes() + needed > state.maxRecordBytes;
-        }
-        return true;
+        return switch (command) {
+            case Command.OpenSession open ->
+                fits(state.shareOf(open.address()), SessionState.bytesOf(open.label()) + WINDOW_BYTES);
+            case Command.Acquire acquire -> {
+                SessionState session = senderOfNew(command);
+                yield session == null
+                        || fits(session.share, bytesOf(acquire, session))
+                        || state.claims.find(acquire.key()) != null;
+            }
+            case Command.Adopt adopt -> {
+                SessionState session = senderOfNew(command);
+                long needed = session == null ? 0 : growth(adopt, session);
+                yield session == null || needed <= 0 || fits(session.share, needed);
+            }
+            case Command.PutRecord put -> senderOfNew(command) == null || fits(put);
+            case Command.Release _,
+                    Command.Renew _,
+                    Command.RenewSession _,
+                    Command.Withdraw _,
+                    Command.HandOff _,
+                    Command.DeleteRecord _,
+                    Command.EndSession _,
+                    Command.AttachSession _,
+                    Command.DetachSession _,
+                    Command.Revoke _,
+                    Command.LimitMemory _,
+                    Command.RaiseCounters _,
+                    Command.Tick _ -> true;
+        };
+    }
+
+    private boolean fits(Command.PutRecord put) {
+        RecordState present = state.records.find(put.key());
+        long needed = new RecordState(put.key(), put.value(), 0, 0).size() - (present == null ? 0 : present.size());
+        // The engine gives its own reason if the records exceed their own limit.
+        return needed <= 0 || needed <= freeBytes() || state.records.bytes() + needed > state.maxRecordBytes;
     }
 
     /**

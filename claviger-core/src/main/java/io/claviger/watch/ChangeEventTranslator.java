@@ -30,14 +30,18 @@ public final class ChangeEventTranslator {
     }
 
     private static LockChange ofLock(WatchedChange change) {
-        return change instanceof WatchedChange.Ended end
-                ? new LockChange.Ended(
+        return switch (change) {
+            case WatchedChange.Granted grant -> new LockChange.Granted(grant.name(), holder(grant));
+            case WatchedChange.Ended end ->
+                new LockChange.Ended(
                         end.name(),
                         holder(end.grant()),
                         LockChange.Cause.valueOf(end.cause().name()),
                         Duration.ofNanos(end.heldNanos()),
-                        end.free())
-                : new LockChange.Granted(change.name(), holder((WatchedChange.Granted) change));
+                        end.free());
+            case WatchedChange.Put _, WatchedChange.Removed _ ->
+                throw new IllegalArgumentException("not a change of a lock");
+        };
     }
 
     private static Holder holder(WatchedChange.Granted grant) {
@@ -59,9 +63,12 @@ public final class ChangeEventTranslator {
     }
 
     private static RecordChange ofRecord(WatchedChange change) {
-        return change instanceof WatchedChange.Removed removed
-                ? new RecordChange.Removed(removed.name(), removed.expired())
-                : new RecordChange.Put(entry(((WatchedChange.Put) change).record()));
+        return switch (change) {
+            case WatchedChange.Put put -> new RecordChange.Put(entry(put.record()));
+            case WatchedChange.Removed removed -> new RecordChange.Removed(removed.name(), removed.expired());
+            case WatchedChange.Granted _, WatchedChange.Ended _ ->
+                throw new IllegalArgumentException("not a change of a record");
+        };
     }
 
     /** Returns a record in the form of the API. */

@@ -81,7 +81,7 @@ public sealed interface Request {
      * Queries which of these keys no longer hold a grant. A client sends this on a new connection, because it may have
      * missed notifications of losses.
      */
-    record Verify(List<OwnerKey> keys) implements Request {}
+    record Verify(List<OwnerKey> keys) implements Query {}
 
     /**
      * Reports how the command under a lock ended, for the server's history. Sent before the release. It has no
@@ -93,17 +93,17 @@ public sealed interface Request {
     record ReportExit(OwnerKey key, int exitStatus) implements Request {}
 
     /** Queries the holders of a name. The server responds with {@link Response.Holders}. */
-    record FindHolders(long sequence, String name) implements Request {}
+    record FindHolders(long sequence, String name) implements Query {}
 
     /** Reads one record. The server responds with {@link Response.Records}. */
-    record ReadRecord(long sequence, String key, boolean withValue) implements Request {}
+    record ReadRecord(long sequence, String key, boolean withValue) implements Query {}
 
     /**
      * Reads a page of the records whose keys start with a prefix. The server responds with {@link Response.Records}.
      *
      * @param after the last key of the previous page; empty for the first page
      */
-    record ListRecords(long sequence, String prefix, String after, int limit) implements Request {}
+    record ListRecords(long sequence, String prefix, String after, int limit) implements Query {}
 
     /** A request about a watch. It has no number, so no other request waits for its response. */
     sealed interface OfWatch extends Request {}
@@ -121,8 +121,11 @@ public sealed interface Request {
     /** Ends a watch. It has no response. */
     record Unwatch(long watch) implements OfWatch {}
 
+    /** A request that waits for the commands before it, and gets one response. */
+    sealed interface Query extends Request {}
+
     /** A query that only administrators may send. */
-    sealed interface AdminQuery extends Request {}
+    sealed interface AdminQuery extends Query {}
 
     /**
      * Reads a page of the names in use. The server responds with {@link Response.Locks}. The parameters are those of

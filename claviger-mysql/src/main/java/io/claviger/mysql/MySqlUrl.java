@@ -197,12 +197,16 @@ record MySqlUrl(Target target, Map<String, String> login, UrlOptions options) {
 
     @Override
     public String toString() {
-        if (target instanceof Server server) {
-            return "mysql://" + login.get("user") + "@" + server.address() + "/" + server.database();
-        }
-        // Connector/J also accepts a password before a host, and in parentheses. A ? in it would leave no path.
-        return (target instanceof Translated translated ? translated.original() : (Jdbc) target)
-                .location()
+        return switch (target) {
+            case Server server -> "mysql://" + login.get("user") + "@" + server.address() + "/" + server.database();
+            case Translated translated -> withoutSecrets(translated.original());
+            case Jdbc jdbc -> withoutSecrets(jdbc);
+        };
+    }
+
+    /** Connector/J also accepts a password before a host, and in parentheses. A ? in it would leave no path. */
+    private static String withoutSecrets(Jdbc jdbc) {
+        return jdbc.location()
                 .replaceFirst("(?s)//.*@", "//")
                 .replaceFirst("(?s)[(;&=].*", "…")
                 .replaceFirst("//[^/]*$", "//…");

@@ -153,13 +153,14 @@ final class UrlConnectionSource implements ConnectionSource {
         }
         settings.put("connectTimeout", Long.toString(Math.max(1, timeout.toMillis())));
         settings.put("socketTimeout", Long.toString(Math.max(1, 2 * timeout.toMillis())));
-        if (url.target() instanceof MySqlUrl.Translated translated) {
-            settings.putAll(translated.properties());
-            return open(translated.server(), settings);
-        }
-        return url.target() instanceof MySqlUrl.Jdbc jdbc
-                ? open(jdbc, settings)
-                : open((MySqlUrl.Server) url.target(), settings);
+        return switch (url.target()) {
+            case MySqlUrl.Server server -> open(server, settings);
+            case MySqlUrl.Jdbc jdbc -> open(jdbc, settings);
+            case MySqlUrl.Translated translated -> {
+                settings.putAll(translated.properties());
+                yield open(translated.server(), settings);
+            }
+        };
     }
 
     /** The drivers disagree on whether the URL or a property wins, so each option goes into only one of them. */

@@ -51,15 +51,27 @@ final class PostgresQueryHandler {
     }
 
     static Response handle(DatabaseConnection database, Request query) throws SQLException {
-        if (query instanceof Request.FindHolders find) {
-            return new Response.Holders(
-                    find.sequence(), database.query("holders", PostgresQueryHandler::claims, utf8(find.name())));
-        }
-        KeyRange range = query instanceof Request.ListRecords list
-                ? KeyRange.ofPage(list.prefix(), list.after())
-                : KeyRange.of(((Request.ReadRecord) query).key());
-        int limit = query instanceof Request.ListRecords list ? list.limit() : 1;
-        return database.query("records", rows -> records(query.sequence(), rows), range.first, range.last, limit);
+        return switch (query) {
+            case Request.FindHolders find ->
+                new Response.Holders(
+                        find.sequence(), database.query("holders", PostgresQueryHandler::claims, utf8(find.name())));
+            case Request.ReadRecord read -> records(database, read.sequence(), KeyRange.of(read.key()), 1);
+            case Request.ListRecords list ->
+                records(database, list.sequence(), KeyRange.ofPage(list.prefix(), list.after()), list.limit());
+            case Request.Opening _,
+                    Request.Apply _,
+                    Request.Verify _,
+                    Request.ReportExit _,
+                    Request.OfWatch _,
+                    Request.AdminQuery _ ->
+                throw new IllegalArgumentException(
+                        "not a query of a session: " + query.getClass().getSimpleName());
+        };
+    }
+
+    private static Response records(DatabaseConnection database, long sequence, KeyRange range, int limit)
+            throws SQLException {
+        return database.query("records", rows -> records(sequence, rows), range.first, range.last, limit);
     }
 
     /** Reads several records in one round trip. The first read gets a response, and the others if their values fit. */

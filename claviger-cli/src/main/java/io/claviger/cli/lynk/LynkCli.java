@@ -112,12 +112,10 @@ public final class LynkCli {
     }
 
     private void printOutcome(TableCreation outcome) {
-        if (outcome instanceof TableCreation.Created created) {
-            created.shortcomings().forEach(this::printError);
-        } else if (outcome instanceof TableCreation.Existed existed) {
-            existed.shortcomings().forEach(this::printError);
-        } else {
-            printError(((TableCreation.Unfit) outcome).reason() + "; it was left as it is");
+        switch (outcome) {
+            case TableCreation.Created(var shortcomings) -> shortcomings.forEach(this::printError);
+            case TableCreation.Existed existed -> existed.shortcomings().forEach(this::printError);
+            case TableCreation.Unfit(var reason) -> printError(reason + "; it was left as it is");
         }
     }
 

@@ -98,7 +98,7 @@ public final class CommandSpecFactory {
         OptionSpec.Builder option = OptionSpec.builder(declared.name())
                 .paramLabel(declared.label())
                 .description(declared.description())
-                .hidden(hidden.contains(declared.name()))
+                .hidden(declared.hidden() || hidden.contains(declared.name()))
                 .defaultValue(declared.defaultValue().isEmpty() ? null : declared.defaultValue())
                 // A flag has one value too. ArgumentRules adds it if the user leaves it out.
                 .arity("1")

@@ -18,6 +18,9 @@ public @interface Option {
 
     String description();
 
+    /** Whether the help and the completions leave the option out. */
+    boolean hidden() default false;
+
     /** The default as a user would write it. If it is empty, the field keeps its initial value. */
     String defaultValue() default "";
 

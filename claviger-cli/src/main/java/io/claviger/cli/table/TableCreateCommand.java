@@ -55,22 +55,26 @@ final class TableCreateCommand extends TableBaseCommand {
         String use = ", layout " + word(layout);
         try (DynamoTables tables = tables()) {
             TableCreation outcome = tables.create(table, options);
-            if (outcome instanceof TableCreation.Unfit unfit) {
-                printError(TerminalText.of(unfit.reason() + ". " + adviceForExisting(tables)));
-                return NOTHING;
-            }
-            Optional<ClavigerException> noRecovery = recovery ? enableRecovery(tables) : Optional.empty();
-            if (outcome instanceof TableCreation.Existed existed) {
-                List<String> added = new ArrayList<>(existed.added());
-                if (recovery && noRecovery.isEmpty()) {
-                    added.add("point-in-time recovery");
+            Optional<ClavigerException> noRecovery =
+                    recovery && !(outcome instanceof TableCreation.Unfit) ? enableRecovery(tables) : Optional.empty();
+            switch (outcome) {
+                case TableCreation.Unfit(var reason) -> {
+                    printError(TerminalText.of(reason + ". " + adviceForExisting(tables)));
+                    return NOTHING;
                 }
-                out().println("table " + table + " exists already" + use
-                        + (added.isEmpty() ? "" : ". Added: " + String.join(", ", added)));
-                printShortcomings(existed.shortcomings());
-            } else {
-                out().println("created table " + table + use);
-                printShortcomings(((TableCreation.Created) outcome).shortcomings());
+                case TableCreation.Existed existed -> {
+                    List<String> added = new ArrayList<>(existed.added());
+                    if (recovery && noRecovery.isEmpty()) {
+                        added.add("point-in-time recovery");
+                    }
+                    out().println("table " + table + " exists already" + use
+                            + (added.isEmpty() ? "" : ". Added: " + String.join(", ", added)));
+                    printShortcomings(existed.shortcomings());
+                }
+                case TableCreation.Created(var shortcomings) -> {
+                    out().println("created table " + table + use);
+                    printShortcomings(shortcomings);
+                }
             }
             if (noRecovery.isPresent()) {
                 printError(TerminalText.of(noRecovery.get().getMessage()

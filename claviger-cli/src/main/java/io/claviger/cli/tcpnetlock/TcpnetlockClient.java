@@ -81,29 +81,30 @@ public final class TcpnetlockClient {
             // The background thread may still connect. The end of the JVM closes that connection.
             return signalled(signalled.signal());
         }
-        TcpnetlockRequest.LockResult result = ((TcpnetlockEvent.RequestCompleted) event).result();
-        if (result instanceof TcpnetlockRequest.Granted granted) {
-            return hold(granted);
-        }
-        return failed(result);
+        return holdOrReport(((TcpnetlockEvent.RequestCompleted) event).result());
     }
 
-    private int failed(TcpnetlockRequest.LockResult result) {
-        if (result instanceof TcpnetlockRequest.NotGranted refusal) {
-            stderr.line("ERROR: lock '" + options.lockName() + "' not granted by server"
-                    + refusal.reason().map(reason -> ": " + reason).orElse(""));
-            return NOT_GRANTED;
-        }
-        if (result instanceof TcpnetlockRequest.Unreachable unreachable) {
-            stderr.line(unreachable.reason() + ". Server: " + options.server());
-            return CONNECTION_FAILED;
-        }
-        if (result instanceof TcpnetlockRequest.NoResponse noResponse) {
-            stderr.line("ERROR: " + noResponse.reason() + ". Server: " + options.server());
-            return UNEXPECTED;
-        }
-        stderr.line("[Errno 111] Connection refused. Server: " + options.server());
-        return CONNECTION_REFUSED;
+    private int holdOrReport(TcpnetlockRequest.LockResult result) throws InterruptedException {
+        return switch (result) {
+            case TcpnetlockRequest.NotGranted refusal -> {
+                stderr.line("ERROR: lock '" + options.lockName() + "' not granted by server"
+                        + refusal.reason().map(reason -> ": " + reason).orElse(""));
+                yield NOT_GRANTED;
+            }
+            case TcpnetlockRequest.Unreachable(var reason) -> {
+                stderr.line(reason + ". Server: " + options.server());
+                yield CONNECTION_FAILED;
+            }
+            case TcpnetlockRequest.NoResponse(var reason) -> {
+                stderr.line("ERROR: " + reason + ". Server: " + options.server());
+                yield UNEXPECTED;
+            }
+            case TcpnetlockRequest.ConnectionRefused _ -> {
+                stderr.line("[Errno 111] Connection refused. Server: " + options.server());
+                yield CONNECTION_REFUSED;
+            }
+            case TcpnetlockRequest.Granted granted -> hold(granted);
+        };
     }
 
     private int hold(TcpnetlockRequest.Granted granted) throws InterruptedException {

@@ -85,16 +85,25 @@ public final class TcpnetlockDo {
                 // The background thread may still connect. The end of the JVM closes that connection.
                 return status(signalled.signal());
             }
-            TcpnetlockRequest.LockResult result = ((TcpnetlockEvent.RequestCompleted) event).result();
-            if (result instanceof TcpnetlockRequest.Granted granted) {
-                return runHolding(granted);
-            }
-            if (!(result instanceof TcpnetlockRequest.NotGranted refusal)) {
-                return noServer(result);
-            }
-            // If the server rejects the request itself, a retry cannot help.
-            if (left == 0 || refusal.reason().isPresent()) {
-                return notGranted(refusal);
+            switch (((TcpnetlockEvent.RequestCompleted) event).result()) {
+                case TcpnetlockRequest.Granted granted -> {
+                    return runHolding(granted);
+                }
+                case TcpnetlockRequest.ConnectionRefused _ -> {
+                    return noServer("Connection refused");
+                }
+                case TcpnetlockRequest.Unreachable(var reason) -> {
+                    return noServer(reason);
+                }
+                case TcpnetlockRequest.NoResponse(var reason) -> {
+                    return noServer(reason);
+                }
+                case TcpnetlockRequest.NotGranted refusal -> {
+                    // If the server rejects the request itself, a retry cannot help.
+                    if (left == 0 || refusal.reason().isPresent()) {
+                        return notGranted(refusal);
+                    }
+                }
             }
             stderr.info("Lock '" + options.lockName() + "' not granted. Still " + left
                     + " retries pending. Will retry in " + options.retryWait().toSeconds() + " seconds...");
@@ -113,13 +122,7 @@ public final class TcpnetlockDo {
         return NOT_GRANTED;
     }
 
-    private int noServer(TcpnetlockRequest.LockResult result) {
-        String reason = "Connection refused";
-        if (result instanceof TcpnetlockRequest.Unreachable unreachable) {
-            reason = unreachable.reason();
-        } else if (result instanceof TcpnetlockRequest.NoResponse noResponse) {
-            reason = noResponse.reason();
-        }
+    private int noServer(String reason) {
         stderr.logError(reason + ". Server: " + options.server());
         return NO_SERVER;
     }

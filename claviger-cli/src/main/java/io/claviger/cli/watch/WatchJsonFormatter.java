@@ -15,39 +15,43 @@ final class WatchJsonFormatter {
     private WatchJsonFormatter() {}
 
     static JsonObject of(LockChange change) {
-        if (change instanceof LockChange.Granted granted) {
-            return addHolder(event("granted"), granted.name(), granted.holder());
-        }
-        if (change instanceof LockChange.Ended end) {
-            JsonObject json = addHolder(event("ended"), end.name(), end.holder());
-            json.addProperty("cause", end.cause().name().toLowerCase(Locale.ROOT));
-            json.addProperty("held_seconds", JsonPrinter.seconds(end.held()));
-            json.addProperty("free", end.free());
-            return json;
-        }
-        JsonArray all = new JsonArray();
-        ((LockChange.Snapshot) change)
-                .holders()
-                .forEach((name, holders) ->
+        return switch (change) {
+            case LockChange.Granted granted -> addHolder(event("granted"), granted.name(), granted.holder());
+            case LockChange.Ended end -> {
+                JsonObject json = addHolder(event("ended"), end.name(), end.holder());
+                json.addProperty("cause", end.cause().name().toLowerCase(Locale.ROOT));
+                json.addProperty("held_seconds", JsonPrinter.seconds(end.held()));
+                json.addProperty("free", end.free());
+                yield json;
+            }
+            case LockChange.Snapshot(var locks) -> {
+                JsonArray all = new JsonArray();
+                locks.forEach((name, holders) ->
                         holders.forEach(holder -> all.add(addHolder(new JsonObject(), name, holder))));
-        return snapshot("holders", all);
+                yield snapshot("holders", all);
+            }
+        };
     }
 
     static JsonObject of(RecordChange change) {
-        if (change instanceof RecordChange.Put put) {
-            JsonObject json = event("put");
-            json.asMap().putAll(KvRecordJson.entry(put.entry()).asMap());
-            return json;
-        }
-        if (change instanceof RecordChange.Removed removed) {
-            JsonObject json = event("removed");
-            json.addProperty("key", removed.key());
-            json.addProperty("cause", removed.expired() ? "expired" : "deleted");
-            return json;
-        }
-        JsonArray all = new JsonArray();
-        ((RecordChange.Snapshot) change).entries().forEach(entry -> all.add(KvRecordJson.entry(entry)));
-        return snapshot("records", all);
+        return switch (change) {
+            case RecordChange.Put(var entry) -> {
+                JsonObject json = event("put");
+                json.asMap().putAll(KvRecordJson.entry(entry).asMap());
+                yield json;
+            }
+            case RecordChange.Removed removed -> {
+                JsonObject json = event("removed");
+                json.addProperty("key", removed.key());
+                json.addProperty("cause", removed.expired() ? "expired" : "deleted");
+                yield json;
+            }
+            case RecordChange.Snapshot(var entries) -> {
+                JsonArray all = new JsonArray();
+                entries.forEach(entry -> all.add(KvRecordJson.entry(entry)));
+                yield snapshot("records", all);
+            }
+        };
     }
 
     private static JsonObject snapshot(String field, JsonArray all) {

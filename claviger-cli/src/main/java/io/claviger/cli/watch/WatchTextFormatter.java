@@ -29,14 +29,16 @@ record WatchTextFormatter(String subject) {
     private static final int MAX_VALUE_LENGTH = 60;
 
     List<String> of(LockChange change) {
-        if (change instanceof LockChange.Granted granted) {
-            return List.of(holder("granted", granted.name(), granted.holder()));
-        }
-        if (change instanceof LockChange.Ended end) {
-            return List.of(
-                    line(word(end.cause()), end.name(), who(end.holder()), "after " + LockFormatter.age(end.held())));
-        }
-        Map<String, List<Holder>> locks = ((LockChange.Snapshot) change).holders();
+        return switch (change) {
+            case LockChange.Granted granted -> List.of(holder("granted", granted.name(), granted.holder()));
+            case LockChange.Ended end ->
+                List.of(line(
+                        word(end.cause()), end.name(), who(end.holder()), "after " + LockFormatter.age(end.held())));
+            case LockChange.Snapshot(var locks) -> snapshot(locks);
+        };
+    }
+
+    private List<String> snapshot(Map<String, List<Holder>> locks) {
         int count = locks.values().stream().mapToInt(List::size).sum();
         List<String> lines = new ArrayList<>();
         lines.add(line("snapshot", subject, count == 0 ? "free" : LockFormatter.counted(count, "holder")));
@@ -45,17 +47,16 @@ record WatchTextFormatter(String subject) {
     }
 
     List<String> of(RecordChange change) {
-        if (change instanceof RecordChange.Put put) {
-            return List.of(entry("put", put.entry()));
-        }
-        if (change instanceof RecordChange.Removed removed) {
-            return List.of(line(removed.expired() ? "expired" : "deleted", removed.key()));
-        }
-        List<Entry> entries = ((RecordChange.Snapshot) change).entries();
-        return Stream.concat(
-                        Stream.of(line("snapshot", subject, LockFormatter.counted(entries.size(), "record"))),
-                        entries.stream().map(entry -> entry("record", entry)))
-                .toList();
+        return switch (change) {
+            case RecordChange.Put(var entry) -> List.of(entry("put", entry));
+            case RecordChange.Removed removed ->
+                List.of(line(removed.expired() ? "expired" : "deleted", removed.key()));
+            case RecordChange.Snapshot(var entries) ->
+                Stream.concat(
+                                Stream.of(line("snapshot", subject, LockFormatter.counted(entries.size(), "record"))),
+                                entries.stream().map(entry -> entry("record", entry)))
+                        .toList();
+        };
     }
 
     private static String word(LockChange.Cause cause) {

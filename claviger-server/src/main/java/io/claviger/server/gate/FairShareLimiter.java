@@ -37,11 +37,23 @@ final class FairShareLimiter {
 
     /** Returns whether a command can be refused here. */
     static boolean appliesTo(Command command) {
-        return command instanceof Command.Acquire acquire
-                ? acquire.minimumNanos() != 0
-                : command instanceof Command.PutRecord
-                        || command instanceof Command.OpenSession
-                        || command instanceof Command.HandOff;
+        return switch (command) {
+            case Command.Acquire acquire -> acquire.minimumNanos() != 0;
+            case Command.PutRecord _, Command.OpenSession _, Command.HandOff _ -> true;
+            case Command.Release _,
+                    Command.Renew _,
+                    Command.RenewSession _,
+                    Command.Withdraw _,
+                    Command.Adopt _,
+                    Command.DeleteRecord _,
+                    Command.EndSession _,
+                    Command.AttachSession _,
+                    Command.DetachSession _,
+                    Command.Revoke _,
+                    Command.LimitMemory _,
+                    Command.RaiseCounters _,
+                    Command.Tick _ -> false;
+        };
     }
 
     /** Returns what a command adds at most. */

@@ -390,18 +390,23 @@ public final class LdlmSession {
     }
 
     private void onNotice(Event.Notice notice) {
-        if (notice instanceof Event.Granted granted) {
-            LockAcquisition request = waiting.get(granted.key());
-            if (request != null) {
-                request.granted(granted);
+        switch (notice) {
+            case Event.Granted granted -> {
+                LockAcquisition request = waiting.get(granted.key());
+                if (request != null) {
+                    request.granted(granted);
+                }
             }
-        }
-        if (notice instanceof Event.Dismissed dismissed && waiting.get(dismissed.key()) != null) {
-            waiting.get(dismissed.key()).dismissed(dismissed);
-        }
-        // The protocol has no message for a lost lock. The client learns of the loss with its next renewal or unlock.
-        if (notice instanceof Event.Lost lost && lost.reason() == LossReason.EXPIRED) {
-            log.expired(id(), lost.name());
+            case Event.Dismissed dismissed -> {
+                LockAcquisition request = waiting.get(dismissed.key());
+                if (request != null) {
+                    request.dismissed(dismissed);
+                }
+            }
+            // The protocol has no message for a lost lock. The client learns of the loss with its next renewal or
+            // unlock.
+            case Event.Lost lost when lost.reason() == LossReason.EXPIRED -> log.expired(id(), lost.name());
+            case Event.Lost _, Event.SessionEnded _ -> {}
         }
     }
 

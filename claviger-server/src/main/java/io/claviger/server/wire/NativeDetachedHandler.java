@@ -34,37 +34,41 @@ final class NativeDetachedHandler {
 
     private CompletionStage<ApiCallOutcome> call(Request.OfDetached request, Requester from) {
         String id = LockRequestService.idOfDetached(request.id());
-        if (request instanceof Request.AcquireDetached acquire) {
-            LockRequestParameters parameters = new LockRequestParameters(
-                    acquire.name(),
-                    acquire.permits(),
-                    acquire.capacity(),
-                    acquire.leaseNanos(),
-                    acquire.minimumNanos(),
-                    acquire.label(),
-                    acquire.actor());
-            // Each call that waits has a session, so the limits of sessions bound their number.
-            return service.put(from, id, parameters, new CallWaitPolicy(acquire.waitNanos(), () -> true));
-        }
-        if (request instanceof Request.RenewDetached renew) {
-            return service.extend(from, id, renew.leaseNanos());
-        }
-        return request instanceof Request.ReleaseDetached release
-                ? service.delete(from, id, release.unused())
-                : service.get(from, id, CallWaitPolicy.NONE);
+        return switch (request) {
+            case Request.AcquireDetached acquire -> {
+                LockRequestParameters parameters = new LockRequestParameters(
+                        acquire.name(),
+                        acquire.permits(),
+                        acquire.capacity(),
+                        acquire.leaseNanos(),
+                        acquire.minimumNanos(),
+                        acquire.label(),
+                        acquire.actor());
+                // Each call that waits has a session, so the limits of sessions bound their number.
+                yield service.put(from, id, parameters, new CallWaitPolicy(acquire.waitNanos(), () -> true));
+            }
+            case Request.RenewDetached renew -> service.extend(from, id, renew.leaseNanos());
+            case Request.ReleaseDetached release -> service.delete(from, id, release.unused());
+            case Request.ReadDetached _ -> service.get(from, id, CallWaitPolicy.NONE);
+        };
     }
 
     private static Stage stage(ApiCallOutcome outcome) {
-        if (outcome instanceof ApiCallOutcome.Held) {
-            return Stage.HELD;
-        }
-        if (outcome instanceof ApiCallOutcome.Queued queued) {
-            return queued.ready() ? Stage.READY : Stage.QUEUED;
-        }
-        if (outcome instanceof ApiCallOutcome.Busy) {
-            return Stage.BUSY;
-        }
-        return switch ((ApiCallOutcome.Status) outcome) {
+        return switch (outcome) {
+            case ApiCallOutcome.Held _ -> Stage.HELD;
+            case ApiCallOutcome.Queued queued -> queued.ready() ? Stage.READY : Stage.QUEUED;
+            case ApiCallOutcome.Busy _ -> Stage.BUSY;
+            case ApiCallOutcome.Status status -> stage(status);
+            case ApiCallOutcome.Refused _,
+                    ApiCallOutcome.RecordFound _,
+                    ApiCallOutcome.RecordWritten _,
+                    ApiCallOutcome.VersionMismatch _,
+                    ApiCallOutcome.PollResult _ -> throw new IllegalArgumentException("not a stage of a lock");
+        };
+    }
+
+    private static Stage stage(ApiCallOutcome.Status status) {
+        return switch (status) {
             case DONE, RELEASED -> Stage.RELEASED;
             case LOST -> Stage.ABSENT;
             case REVOKED -> Stage.REVOKED;

@@ -253,12 +253,12 @@ public final class NativeProtocolStream {
                 add(handler().nodes(outage.get()));
             }
             finish(false, outage.get());
-        } else if (opening instanceof Request.Open open) {
-            open(open, frame);
-        } else if (opening instanceof Request.Attach attach) {
-            attach(attach, frame);
-        } else {
-            finishOpening(new Response.Accepted(NativeProtocol.LEVEL));
+            return;
+        }
+        switch (opening) {
+            case Request.Open open -> open(open, frame);
+            case Request.Attach attach -> attach(attach, frame);
+            case Request.Administer _ -> finishOpening(new Response.Accepted(NativeProtocol.LEVEL));
         }
     }
 
@@ -348,27 +348,8 @@ public final class NativeProtocolStream {
                 frameSubmitted(frame);
                 continue;
             }
-            Request request = frame.requests().get(next);
-            if (request instanceof Apply apply) {
-                int bytes = CommandMemoryEstimator.of(apply.command());
-                if (mustWait(apply.command(), bytes)) {
-                    break;
-                }
-                next++;
-                submit(apply, bytes, frame.number());
-            } else if (request instanceof Request.ReportExit report) {
-                next++;
-                handler().commandEnded(report);
-            } else if (request instanceof Request.OfWatch watch) {
-                next++;
-                watches().handle(watch);
-            } else if (submitted > completed || responses.hasFullFrame()) {
-                // A query waits while a full frame is unsent. So a client that does not read its responses cannot
-                // cause more long ones.
+            if (!start(frame.requests().get(next), frame.number())) {
                 break;
-            } else {
-                next++;
-                query(request);
             }
         }
         boolean hasRoom = frames.isEmpty() || (pings && state == State.OPEN && framesBytes < READ_AHEAD_BYTES);
@@ -443,7 +424,40 @@ public final class NativeProtocolStream {
         }
     }
 
-    private void query(Request query) {
+    /** Starts the next request, and counts it. Returns false if it has to wait. */
+    private boolean start(Request request, long frame) {
+        switch (request) {
+            case Apply apply -> {
+                int bytes = CommandMemoryEstimator.of(apply.command());
+                if (mustWait(apply.command(), bytes)) {
+                    return false;
+                }
+                next++;
+                submit(apply, bytes, frame);
+            }
+            case Request.ReportExit report -> {
+                next++;
+                handler().commandEnded(report);
+            }
+            case Request.OfWatch watch -> {
+                next++;
+                watches().handle(watch);
+            }
+            case Request.Query query -> {
+                // A query waits while a full frame is unsent. So a client that does not read its responses cannot
+                // cause more long ones.
+                if (submitted > completed || responses.hasFullFrame()) {
+                    return false;
+                }
+                next++;
+                query(query);
+            }
+            case Request.Opening _ -> throw new IllegalStateException("only the first frame may open a connection");
+        }
+        return true;
+    }
+
+    private void query(Request.Query query) {
         queryPending = true;
         CompletionStage<? extends Response> response = query instanceof Request.OfDetached detached
                 ? sessions.serveDetached(detached, transport.caller(), transport.address())

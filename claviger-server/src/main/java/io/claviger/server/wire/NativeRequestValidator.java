@@ -32,19 +32,28 @@ final class NativeRequestValidator {
         if (!administers && session == 0) {
             throw new CorruptDataException("a request before the session was open");
         }
-        boolean allowed = request instanceof Apply apply
-                ? administers == apply.command() instanceof Command.AdminCommand
-                : administers == request instanceof Request.AdminQuery;
-        if (!allowed || request instanceof Request.Opening) {
+        boolean allowed = switch (request) {
+            case Apply apply -> administers == apply.command() instanceof Command.AdminCommand;
+            case Request.AdminQuery _ -> administers;
+            case Request.Verify _,
+                    Request.FindHolders _,
+                    Request.ReadRecord _,
+                    Request.ListRecords _,
+                    Request.ReportExit _,
+                    Request.OfWatch _ -> !administers;
+            case Request.Opening _ -> false;
+        };
+        if (!allowed) {
             throw new CorruptDataException(request.getClass().getSimpleName() + " is not allowed on this connection");
         }
         if (request instanceof Request.Watch watch && !watch.selection().isValid()) {
             throw new CorruptDataException("the name of a watch is empty or too long");
         }
-        boolean numbered = !(request instanceof Request.Verify
-                        || request instanceof Request.ReportExit
-                        || request instanceof Request.OfWatch)
-                && !(request instanceof Apply apply && apply.command() instanceof Command.RenewSession);
+        boolean numbered = switch (request) {
+            case Apply apply -> !(apply.command() instanceof Command.RenewSession);
+            case Request.Verify _, Request.ReportExit _, Request.OfWatch _, Request.Opening _ -> false;
+            case Request.Query _ -> true;
+        };
         long sequence = request.sequence();
         if (numbered ? sequence < 1 || sequence >= EngineLimits.MAX_NUMBER : sequence != 0) {
             throw new CorruptDataException("the sequence number " + sequence + " is not allowed for this request");

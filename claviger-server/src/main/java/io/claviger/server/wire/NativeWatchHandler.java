@@ -45,13 +45,14 @@ final class NativeWatchHandler implements WatchRegistry.WatchOwner {
     }
 
     void handle(Request.OfWatch request) {
-        if (request instanceof Request.Unwatch unwatch) {
-            close(unwatch.watch());
-        } else if (request instanceof Request.Watch watch) {
-            WatchRegistry.Watcher known = byId.get(watch.watch());
-            if (known == null || !known.continueWith(watch)) {
-                close(watch.watch());
-                open(watch);
+        switch (request) {
+            case Request.Unwatch unwatch -> close(unwatch.watch());
+            case Request.Watch watch -> {
+                WatchRegistry.Watcher known = byId.get(watch.watch());
+                if (known == null || !known.continueWith(watch)) {
+                    close(watch.watch());
+                    open(watch);
+                }
             }
         }
     }

@@ -39,7 +39,7 @@ class QueryHandlerTest {
         apply(new Command.OpenSession(1, SessionKind.CONNECTION, 0, new OwnerKey(1, 1), label));
     }
 
-    private Response ask(Request question) {
+    private Response ask(Request.Query question) {
         QueryHandler.IncrementalQuery work = questions.prepare(question);
         return Stream.generate(() -> work.step(machine))
                 .flatMap(Optional::stream)
