@@ -18,7 +18,7 @@ def manual_modules(artifact: str) -> list[str]:
 
 
 def addresses(work: Workspace) -> dict[str, str]:
-    return {**work.backends, "claviger-mysql": work.mariadb, "claviger-ldlm": f"ldlm:{work.server['grpc']}"}
+    return {**work.backends, "claviger-mysql": work.mariadb, "claviger-ldlm": f"ldlm:127.0.0.1:{work.server.ports['grpc']}"}
 
 
 def module_path(work: Workspace) -> str:
@@ -78,7 +78,7 @@ def secured_addresses(work: Workspace) -> list[str]:
     """Starts a server and a database with TLS, and returns addresses that verify their certificates."""
     files = work.folder / "certificates"
     work.run([CLAVIGER, "certs", "init", "--dir", files, "localhost"])
-    server = work.serve("secured", "--tls-cert", files / "server.pem", "--tls-key", files / "server-key.pem")
+    server = work.serve("--tls-cert", files / "server.pem", "--tls-key", files / "server-key.pem")
     database = work.start_database("secured")
     data = database.folder / "data"
     for source, name in (("server.pem", "server.crt"), ("server-key.pem", "server.key")):
@@ -89,6 +89,6 @@ def secured_addresses(work: Workspace) -> list[str]:
     wait_until(lambda: database.sql("SHOW ssl") == "on", "PostgreSQL has TLS")
     ca = files / "ca.pem"
     return [
-        f"claviger://localhost:{server['text'].split(':')[-1]}?ca={ca}",
+        f"claviger://localhost:{server.ports['text']}?ca={ca}",
         f"{database.url.replace('127.0.0.1', 'localhost')}&sslmode=verify-full&sslrootcert={ca}",
     ]

@@ -34,7 +34,7 @@ def check_unchanged(work: Workspace, application: str) -> list[str]:
 
 
 def run_starter(work: Workspace, class_path: str, *options: str, status: int = 0) -> str:
-    return work.run([*JAVA, *options, "-cp", class_path, "Application", f"claviger://{work.server['text']}"], status=status)
+    return work.run([*JAVA, *options, "-cp", class_path, "Application", work.server.url], status=status)
 
 
 def gradle_boot(work: Workspace) -> str:

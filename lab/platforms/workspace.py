@@ -6,14 +6,12 @@ import os
 import re
 import shutil
 import subprocess
-import time
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
 from functools import cached_property
 from pathlib import Path
 
-from support import ROOT, Failure, Missing, Postgres
-from support.commands import MISSING_STATUS
+from support import ROOT, DynamoDb, Failure, MariaDb, Missing, Postgres, Program, Server, environment, run
 
 CLAVIGER = ROOT / "claviger"
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
@@ -23,15 +21,11 @@ TIMEOUT_SECONDS = 600
 # Keeps the downloads between runs. It shares all but Claviger's libraries with the usual repository.
 REPOSITORY = ROOT / "lab/target/platforms/repository"
 
-ENVIRONMENT = {
-    **{name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "CLAVIGER_", "MYSQL_", "PG"))},
-    "AWS_ACCESS_KEY_ID": "test",
-    "AWS_SECRET_ACCESS_KEY": "test",
-    "AWS_EC2_METADATA_DISABLED": "true",
-    "QUARKUS_ANALYTICS_DISABLED": "true",
-    "MICRONAUT_ENV_DEDUCTION": "false",
-    "MAVEN_OPTS": " ".join((ROOT / ".mvn/jvm.config").read_text().split()),
-}
+ENVIRONMENT = environment(
+    QUARKUS_ANALYTICS_DISABLED="true",
+    MICRONAUT_ENV_DEDUCTION="false",
+    MAVEN_OPTS=" ".join((ROOT / ".mvn/jvm.config").read_text().split()),
+)
 
 
 def check(holds: object, promise: str, seen: object = "") -> None:
@@ -74,7 +68,6 @@ class Workspace:
     def __init__(self, folder: Path, cleanup: ExitStack) -> None:
         self.folder = folder
         self.cleanup = cleanup
-        folder.chmod(0o755)  # PostgreSQL may run as another user.
         ignored = shutil.ignore_patterns("target", "__pycache__")
         shutil.copytree(ROOT / "lab/platforms", folder, dirs_exist_ok=True, ignore=ignored)
         shutil.copytree(ROOT / "docs", folder / "docs")
@@ -108,38 +101,26 @@ class Workspace:
                 check(jar, f"the build has made the jar of {name}")
                 shutil.copy(str(jar), staged)
 
-    def run(self, command: Sequence[object], cwd: Path | None = None, status: int = 0, text: str = "", **variables: str) -> str:
-        """Runs a command with a text as its input, checks its status, and returns its output with its errors."""
+    def run(self, command: Sequence[object], cwd: Path | None = None, status: int = 0, **variables: str) -> str:
+        """Runs a command, checks its status, and returns its output with its errors."""
         words = [str(word) for word in command]
         done = subprocess.run(
             words,
             cwd=cwd or self.folder,
             env={**ENVIRONMENT, **variables},
-            input=text,
+            stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
             timeout=TIMEOUT_SECONDS,
         )
-        if done.returncode == MISSING_STATUS and Path(words[0]).parent == ROOT / "lab":
-            raise Missing(done.stdout.strip())
         check(done.returncode == status, f"this ends with {status}: {' '.join(words)[:300]}", done.stdout[-8000:])
         return done.stdout.strip()
 
     def start(self, log: Path, command: Sequence[object], **variables: str) -> subprocess.Popen[bytes]:
         """Starts a process that ends with the workspace at the latest."""
-        with log.open("w") as output:
-            process = subprocess.Popen(
-                [str(word) for word in command],
-                cwd=self.folder,
-                env={**ENVIRONMENT, **variables},
-                stdin=subprocess.PIPE,
-                stdout=output,
-                stderr=subprocess.STDOUT,
-            )
-        self.cleanup.callback(process.wait)
-        self.cleanup.callback(process.kill)
-        return process
+        program = Program(*command, log=log, cwd=self.folder, env=ENVIRONMENT | variables, stdin=subprocess.PIPE)
+        return self.cleanup.enter_context(program).process
 
     def maven(self, project: str, *arguments: str, **variables: str) -> str:
         properties = {
@@ -151,7 +132,7 @@ class Workspace:
             "errorprone.version": pom_value("errorprone.version"),
         }
         options = [f"-D{name}={value}" for name, value in properties.items()]
-        output = self.run(["mvn", "-B", "-ntp", *options, *arguments], self.folder / project, 0, "", **variables)
+        output = self.run(["mvn", "-B", "-ntp", *options, *arguments], self.folder / project, 0, **variables)
         check(not re.search(r"POM for io\.claviger\S* is invalid", output), "Maven can read the published POMs", output)
         return output
 
@@ -181,49 +162,30 @@ class Workspace:
         """Returns a file that build.gradle has written for an application."""
         return (self.folder / "build" / application / file).read_text()
 
-    def serve(self, name: str, *options: object) -> dict[str, str]:
-        """Starts a server, and returns the address of each port."""
-        log = self.folder / f"{name}.log"
-        ports = ["--text-port", "0", "--grpc-port", "0", "--http-port", "off", "--ipc-socket", "off"]
-        server = self.start(log, [CLAVIGER, "serve", "--volatile", *ports, *options], XDG_CONFIG_HOME=str(self.folder))
-        while "ready" not in log.read_text().splitlines():  # It may have to be built first.
-            check(server.poll() is None, "the server starts", log.read_text())
-            time.sleep(0.1)
-        return dict(re.findall(r"^(text|grpc) (\S+)$", log.read_text(), re.MULTILINE))
+    def serve(self, *options: object) -> Server:
+        run(CLAVIGER, "--version", timeout=TIMEOUT_SECONDS)  # It may have to be built first.
+        return self.cleanup.enter_context(Server(CLAVIGER, "--grpc-port", 0, *options, env=environment(XDG_CONFIG_HOME=str(self.folder))))
 
     def start_database(self, name: str) -> Postgres:
         database = self.cleanup.enter_context(Postgres(self.folder / name))
-        database.sql(self._schema)
+        database.sql(run(CLAVIGER, "schema", timeout=TIMEOUT_SECONDS))
         return database
 
     @cached_property
-    def _schema(self) -> str:
-        _ = self.server  # Builds the program if necessary, whose messages would be part of the output.
-        return self.run([CLAVIGER, "schema"])
-
-    @cached_property
-    def server(self) -> dict[str, str]:
-        return self.serve("server")
+    def server(self) -> Server:
+        return self.serve()
 
     @cached_property
     def dynamodb(self) -> str:
         """Returns the endpoint of an emulator."""
-        emulator = [ROOT / "lab/dynamodb"]
-        state = str(self.folder / "dynamodb")
-        endpoint = self.run([*emulator, "start", "--port", "0"], DYNAMODB_STATE=state).splitlines()[-1]
-        self.cleanup.callback(lambda: self.run([*emulator, "stop"], DYNAMODB_STATE=state))
-        return endpoint
+        return self.cleanup.enter_context(DynamoDb()).endpoint
 
     @cached_property
     def mariadb(self) -> str:
         """Returns the address of a MariaDB database with Claviger's tables."""
-        folder = self.folder / "mariadb"
-        self.run([ROOT / "lab/database", "start", "mariadb", folder])
-        self.cleanup.callback(lambda: self.run([ROOT / "lab/database", "stop", folder]))
-        port = (folder / "port").read_text().strip()
-        tables = (ROOT / "claviger-mysql/src/main/resources/io/claviger/mysql/schema.sql").read_text()
-        self.run(["mariadb", "--no-defaults", "-h127.0.0.1", f"-P{port}", "-uroot"], text=f"CREATE DATABASE locks; USE locks;\n{tables}")
-        return f"mysql://root@127.0.0.1:{port}/locks?connect-timeout=60s"
+        server = self.cleanup.enter_context(MariaDb(self.folder / "mariadb"))
+        server.create("locks", (ROOT / "claviger-mysql/src/main/resources/io/claviger/mysql/schema.sql").read_text())
+        return f"mysql://root@127.0.0.1:{server.port}/locks?connect-timeout=60s"
 
     @cached_property
     def backends(self) -> dict[str, str]:
@@ -232,7 +194,7 @@ class Workspace:
         self.run([CLAVIGER, "table", "create", "locks", "--region", "eu-west-1", "--endpoint-url", endpoint])
         return {
             "claviger-core": "local:",
-            "claviger-client": f"claviger://{self.server['text']}?connect-timeout=60s",
+            "claviger-client": f"{self.server.url}?connect-timeout=60s",
             "claviger-postgresql": self.start_database("postgresql").url + "&connect-timeout=60s",
             "claviger-dynamodb": f"dynamodb:locks?region=eu-west-1&endpoint={endpoint}",
         }
