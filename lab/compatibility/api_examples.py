@@ -51,7 +51,7 @@ def start_servers(place: Place) -> None:
             socket.create_server(("127.0.0.1", port)).close()
         except OSError:
             require(False, f"port {port} is in use, and the examples need it. Stop that server")
-    place.start_server(place.dist, "--volatile", "--grpc-port", GRPC_PORT, "--http-port", place.port + 8, "--ipc-socket", "off", text_port=TEXT_PORT)
+    place.start_server(place.dist, "--grpc-port", GRPC_PORT, "--http-port", place.port + 8, text_port=TEXT_PORT)
     place.emulator()
 
 

@@ -3,14 +3,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from place import ROOT, Place
+from place import Place
+from support import Postgres
 
 
 class Database:
-    def __init__(self, place: Place, folder: Path, jdbc_url: str) -> None:
-        self.place, self.folder, self.jdbc_url = place, folder, jdbc_url
-        self.url = f"{jdbc_url}&connect-timeout=60s"
-        self.port = (folder / "port").read_text().strip()
+    def __init__(self, place: Place, server: Postgres) -> None:
+        self.place, self.folder, self.port, self.jdbc_url = place, server.folder, server.port, server.url
+        self.url = f"{server.url}&connect-timeout=60s"
 
     def _run(self, program: str, *options: object) -> str:
         return self.place.run(self.folder / "bin" / program, "-h", "127.0.0.1", "-p", self.port, "-U", "test", "-d", "postgres", *options)
@@ -46,10 +46,6 @@ class Database:
 @contextmanager
 def started(place: Place) -> Iterator[Database]:
     """Runs an empty server on a free port."""
-    script, folder = ROOT / "lab/database", place.folder / "database"
     place.folder.chmod(0o711)  # PostgreSQL does not run as root.
-    url = place.run(script, "start", "postgresql", folder).strip()
-    try:
-        yield Database(place, folder, url)
-    finally:
-        place.run(script, "stop", folder)
+    with Postgres(place.folder / "database", place.env) as server:
+        yield Database(place, server)

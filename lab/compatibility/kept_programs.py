@@ -18,7 +18,7 @@ import api_python
 import mariadb
 import program_builds
 from place import PATIENCE, ROOT, Place, distribution_in, require
-from relay import relay
+from relay import OutageRelay
 from releases import Release
 
 FOLDER = ROOT / "lab/compatibility/programs"
@@ -107,11 +107,11 @@ def backend(place: Place, program: Program, folder: Path) -> Iterator[dict[str, 
     """Yields the variables that lead a program to its locks."""
     if program.name.startswith("mysql-"):
         with mariadb.started(place) as server:
-            yield {"CLAVIGER_URL": server.url, "MYSQL_TCP_PORT": server.port}
+            yield {"CLAVIGER_URL": server.url, "MYSQL_TCP_PORT": str(server.port)}
     else:
         scheme, port = ("http", HTTP_PORT) if program.uses_http else ("claviger", NATIVE_PORT)
-        with relay(port, folder, SLOW_REFUSALS.get(program.name, 0)) as address:
-            yield {"CLAVIGER_URL": f"{scheme}://{address}"}
+        with OutageRelay(port, folder, SLOW_REFUSALS.get(program.name, 0)) as relay:
+            yield {"CLAVIGER_URL": f"{scheme}://{relay.address}"}
 
 
 def passes(place: Place, program: Program, command: list[str], cancelled: threading.Event) -> bool:
@@ -128,7 +128,7 @@ def passes(place: Place, program: Program, command: list[str], cancelled: thread
 
 def prepare(place: Place, some: list[Program]) -> None:
     """Starts the servers, and sets the variables that all programs get."""
-    place.start_server(place.dist, "--volatile", "--http-port", HTTP_PORT, "--grpc-port", "off", "--ipc-socket", "off")
+    place.start_server(place.dist, "--http-port", HTTP_PORT)
     # It is about noon in this zone, so the day of a daily job does not end during the check.
     place.env.update(TZ=f"Etc/GMT{time.gmtime().tm_hour - 12:+d}", PATH=f"{place.dist}/bin:{place.env['PATH']}",
                      PYTHONPATH=str(ROOT / api_python.SOURCES), AWS_ENDPOINT_URL=place.endpoint,

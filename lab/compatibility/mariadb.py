@@ -3,17 +3,18 @@ import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from place import ROOT, Place
+from place import Place
+from support import databases
 
 
 class MariaDb:
-    def __init__(self, place: Place, port: str) -> None:
-        self.place, self.port = place, port
-        self.url = f"mysql://root@127.0.0.1:{port}/shop?ssl-mode=DISABLED&connect-timeout=60s"
-        self.jdbc_url = f"jdbc:mariadb://127.0.0.1:{port}/shop?user=root"
+    def __init__(self, place: Place, server: databases.MariaDb) -> None:
+        self.place, self.server, self.port = place, server, server.port
+        self.url = f"mysql://root@127.0.0.1:{self.port}/shop?ssl-mode=DISABLED&connect-timeout=60s"
+        self.jdbc_url = f"jdbc:mariadb://127.0.0.1:{self.port}/shop?user=root"
 
     def run(self, program: str, *options: object) -> str:
-        return self.place.run(program, "--no-defaults", "-h", "127.0.0.1", "-P", self.port, "-u", "root", *options)
+        return self.place.run(*self.server.client(program), *options)
 
     def sql(self, statements: str) -> str:
         return self.run("mariadb", f"--execute={statements}", "shop")
@@ -42,11 +43,6 @@ class MariaDb:
 @contextmanager
 def started(place: Place) -> Iterator[MariaDb]:
     """Runs a server with the empty database `shop` on a free port."""
-    script, folder = ROOT / "lab/database", place.folder / f"mariadb-{uuid.uuid4().hex[:8]}"
-    place.run(script, "start", "mariadb", folder)
-    try:
-        server = MariaDb(place, (folder / "port").read_text().strip())
-        server.run("mariadb", "--execute=CREATE DATABASE shop")
-        yield server
-    finally:
-        place.run(script, "stop", folder)
+    with databases.MariaDb(place.folder / f"mariadb-{uuid.uuid4().hex[:8]}", variables=place.env) as server:
+        server.create("shop")
+        yield MariaDb(place, server)

@@ -3,20 +3,22 @@ import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
-import time
 import urllib.request
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
-ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+from support import ROOT as ROOT
+from support import DynamoDb, Server, environment, wait_until
+from support import Failure as Failure
+
 SOURCES = ROOT / "lab/src/main/java/io/claviger/lab/compatibility"
 PATIENCE = 120  # seconds for one step, on a busy machine
 # Most methods of a short run are not worth compiling. The tests of the build run with verified classes.
@@ -25,12 +27,7 @@ QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=10", "-XX
 SHORT_RUN = *QUICK_START, "-XX:+UseSerialGC", "-Xms128m", "-XX:MetaspaceSize=128m"
 
 Json = Any
-Process = subprocess.Popen[str]
-T = TypeVar("T")
-
-
-class Failure(Exception):
-    """A check has failed, or cannot run."""
+Process = subprocess.Popen[Any]
 
 
 class Result(NamedTuple):
@@ -51,12 +48,8 @@ def require(condition: object, message: str) -> None:
         raise Failure(message)
 
 
-def until(condition: Callable[[], T | None], what: str, pause: float = 0.05) -> T:
-    end = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        require(time.monotonic() < end, f"waited {PATIENCE} s for {what}")
-        time.sleep(pause)
-    return result
+def until[T](condition: Callable[[], T | None], what: str, pause: float = 0.05) -> T:
+    return wait_until(condition, what, timeout=PATIENCE, pause=pause)
 
 
 def jdk(program: str) -> Path:
@@ -96,13 +89,10 @@ class Place:
         self.processes: list[Process] = []
         self.helpers: dict[tuple[Path, str], Process] = {}
         self.oldest = dist  # The programs in SOURCES are compiled with its jars, and run with those of later releases.
-        self.env = {name: value for name, value in os.environ.items()
-                    if not name.upper().startswith(("CLAVIGER_", "LDLM_", "TCPNETLOCK_", "AWS_", "XDG_", "PG", "MYSQL_"))
-                    and not name.upper().endswith("_PROXY")}
+        own = environment(HOME=str(self.folder), TMPDIR=str(self.folder), LC_ALL="C.UTF-8", AWS_REGION="eu-west-1")
+        self.env = {name: value for name, value in own.items() if not name.startswith("XDG_") and not name.upper().endswith("_PROXY")}
         self.env.pop("CI", None)  # The programs stand for those under cron. In a pipeline, a command explains its waits.
-        self.env.update(HOME=str(self.folder), TMPDIR=str(self.folder), LC_ALL="C.UTF-8", AWS_REGION="eu-west-1",
-                        AWS_EC2_METADATA_DISABLED="true", AWS_ACCESS_KEY_ID="x", AWS_SECRET_ACCESS_KEY="x",
-                        AWS_CONFIG_FILE=os.devnull)
+        del self.env["AWS_SHARED_CREDENTIALS_FILE"]  # A program may write the usual file, since HOME is not the user's.
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 
     def __enter__(self) -> Place:
@@ -198,16 +188,19 @@ class Place:
         return (self.folder / f"server-{node}.log").read_text("utf-8", "replace")
 
     def start_server(self, dist: Path, *options: object, node: int = 0, java: str = "", text_port: int = 0) -> Process:
-        with (self.folder / f"server-{node}.log").open("w") as log:
-            server = self.start(dist / "bin/claviger", "serve", "--text-port", text_port or self.port + 6 + node, *options,
-                                stdout=log, stderr=log, java=f"-Xmx512m {' '.join(SHORT_RUN)} {java}")
-        until(lambda: "ready" in self.log(node).splitlines() or server.poll() is not None, "the server")
-        require(server.poll() is None, f"the server does not start: {self.log(node).strip()[-300:]}")
-        return server
+        log = self.folder / f"server-{node}.log"
+        log.unlink(missing_ok=True)
+        env = {**self.env, "CLAVIGER_JAVA_OPTS": f"-Xmx512m {' '.join(SHORT_RUN)} {java}"}
+        port = text_port or self.port + 6 + node
+        return self._ready(Server(dist / "bin/claviger", "--text-port", port, *options, log=log, env=env, cwd=self.folder))
+
+    def _ready(self, program: Server | DynamoDb) -> Process:
+        self.processes.append(program.process)
+        program.await_ready()
+        return program.process
 
     def serve(self, directory: Path, *options: object, node: int = 0, java: str = "") -> Process:
-        return self.start_server(self.dist, "--data-dir", directory, "--grpc-port", "off", "--http-port", "off",
-                                 "--ipc-socket", "off", *options, node=node, java=java)
+        return self.start_server(self.dist, "--data-dir", directory, *options, node=node, java=java)
 
     def serve_node(self, folder: Path, members: dict[str, str], name: str, java: str = "") -> Process:
         cluster = ",".join(f"{node}={address}" for node, address in members.items())
@@ -238,16 +231,7 @@ class Place:
         return f"http://127.0.0.1:{self.port + 9}"
 
     def emulator(self) -> None:
-        fetched = subprocess.run([ROOT / "lab/dynamodb", "fetch"], check=False)
-        require(fetched.returncode == 0, "there is no emulator of DynamoDB, see above")
-
-        def listens() -> bool:
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", self.port + 9)) == 0
-        require(not listens(), f"port {self.port + 9} is in use")
-        self.start(ROOT / "lab/target/dynamodb/dynoxide", "serve", "--host", "127.0.0.1", "--port", self.port + 9,
-                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        until(listens, "the emulator")
+        self._ready(DynamoDb(self.port + 9))
 
     def dynamodb(self, action: str, **body: Json) -> Json:
         request = urllib.request.Request(self.endpoint, json.dumps(body).encode(), {
