@@ -3,7 +3,7 @@ import { types } from 'node:util';
 import * as check from './check';
 import { DAY_MS, HOUR_MS, MAX_DURATION_MS } from './clock';
 import { MAX_DELAY_MS, RUN_RETENTION_MS } from './retention';
-import type { Zone } from './zones';
+import { Zone } from './zones';
 
 export const PERIODS = ['hour', 'day', 'week', 'month'];
 
@@ -85,12 +85,11 @@ export function compete(one: Occurrence, other: Occurrence): boolean {
   return one.schedule !== other.schedule && PERIODS.includes(one.schedule) === PERIODS.includes(other.schedule);
 }
 
-/** Returns whether the keys of two runs are known to follow different times. */
-export function contradict(one: Occurrence, other: Occurrence): boolean {
-  if (!one.schedule || !other.schedule) return compete(one, other);
-  // Two names may mean one zone. Its periods then begin at the same time of day.
-  const isSameZone = one.zone === other.zone || one.schedule === 'hour' || (one.start - other.start) % DAY_MS === 0;
-  return one.schedule !== other.schedule || !isSameZone;
+/** Returns when a run has begun by the settings of another host, whose earlier times belong to other runs (O47). */
+export function startAsSeenBy(own: Occurrence, other: Occurrence): number {
+  const [ownZone, itsZone] = own.schedule === other.schedule ? [Zone.find(own.zone), Zone.find(other.zone)] : [];
+  // The same period has begun earlier further east.
+  return own.start - (ownZone && itsZone ? Math.max(0, itsZone.offset(own.start) - ownZone.offset(own.start)) : 0);
 }
 
 /** Returns whether the run of a host with a cron schedule is also the run of a period (O9). */

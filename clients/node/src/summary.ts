@@ -4,7 +4,7 @@ import { LockLostError } from './errors';
 import type { Grant } from './grant';
 import { quote, warn } from './messages';
 import type { StartNote } from './notes';
-import { type Occurrence, compete, contradict, describe, isCovered } from './occurrences';
+import { type Occurrence, compete, describe, isCovered, startAsSeenBy } from './occurrences';
 import { checkRetentionMs, isFarAhead } from './retention';
 import {
   FORMAT,
@@ -88,10 +88,12 @@ export class JobSummary {
   }
 
   async #recordGap(success: SummaryEntry | undefined, own: Occurrence): Promise<void> {
-    if (!success || own.start <= success.next || Date.now() < success.due || contradict(own, success)) return;
+    if (!success || own.start <= success.next || Date.now() < success.due || compete(own, success)) return;
+    const until = startAsSeenBy(own, success);
+    if (until <= success.next) return;
     const { guard } = this;
     const { key, schedule, zone, start, next, due } = success;
-    const times = { scheduled_ms: start, next_ms: next, due_ms: due, until_ms: own.start };
+    const times = { scheduled_ms: start, next_ms: next, due_ms: due, until_ms: until };
     await this.#store.put(
       gapKey(guard.name, next),
       form({ format: FORMAT, key, schedule, zone, ...times }),

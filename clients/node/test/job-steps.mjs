@@ -24,8 +24,14 @@ const BEFORE_EXIT = {
 export function jobStepsFor(server, name, proxy, direct, open) {
   const hosts = {};
   const hoursToNoon = 12 - new Date().getUTCHours();
-  const zone = `Etc/GMT${hoursToNoon > 0 ? '-' : '+'}${Math.abs(hoursToNoon)}`;
+  const zoneAt = hours => `Etc/GMT${hours > 0 ? '-' : '+'}${Math.abs(hours)}`;
+  const zone = zoneAt(hoursToNoon);
   let key;
+  async function checked() {
+    // The status is not 0 if another test has left a job overdue.
+    const { jobs } = JSON.parse(await server.command('once check', '--json').catch(({ stdout }) => stdout));
+    return jobs.find(job => job.name === name);
+  }
   return {
     start(id, ...words) {
       const given = Object.fromEntries(words.map(word => [...word.split('='), true]));
@@ -51,12 +57,16 @@ export function jobStepsFor(server, name, proxy, direct, open) {
     },
     async earlier(state, kind, days = 0) {
       const today = new Date(Date.now() + hoursToNoon * HOUR_MS).setUTCHours(3, 0, 0, 0);
-      const start = today + (24 * days - hoursToNoon) * HOUR_MS;
+      const night = today + 24 * days * HOUR_MS;
+      const isAbroad = kind === 'abroad';
+      const start = night - (hoursToNoon + (isAbroad ? 5 : 0)) * HOUR_MS;
       const next = start + 24 * HOUR_MS;
-      key = `${new Date(start).toISOString().slice(0, 16)}Z`;
+      key = isAbroad ? new Date(night).toISOString().slice(0, 10) : `${new Date(start).toISOString().slice(0, 16)}Z`;
+      const schedule = { own: '', nightly: '0+3+*+*+*', abroad: 'day' }[kind];
       const run =
-        `format=1&state=${state}&attempts=1&host=other&token=1&started_ms=${start}&zone=` +
-        `&schedule=${kind === 'own' ? '' : '0+3+*+*+*'}&scheduled_ms=${start}&next_ms=${next}&due_ms=${next + 300_000}`;
+        `format=1&state=${state}&attempts=1&host=other&token=1&started_ms=${start}&schedule=${schedule}` +
+        `&zone=${isAbroad ? encodeURIComponent(zoneAt(hoursToNoon + 2)) : ''}` +
+        `&scheduled_ms=${start}&next_ms=${next}&due_ms=${next + 300_000}`;
       const put = (record, value) => direct.records.put(`.claviger/once/${name}/${record}`, value, { ttlMs: HOUR_MS });
       await put(key, run);
       await put(' ', String(new URLSearchParams({ format: 1, run_key: key, run })));
@@ -80,11 +90,8 @@ export function jobStepsFor(server, name, proxy, direct, open) {
         const found = await direct.records.get(`.claviger/once/${name}/${key}`);
         return found ? found.text.includes(`&state=${state}&attempts=${attempts}&`) : state === 'none';
       }),
-    async check(state) {
-      // The status is not 0 if another test has left a job overdue.
-      const { jobs } = JSON.parse(await server.command('once check', '--json').catch(({ stdout }) => stdout));
-      assert.equal(jobs.find(job => job.name === name)?.state, state);
-    },
+    check: async state => assert.equal((await checked())?.state, state),
+    gaps: async count => assert.equal((await checked()).missed.length, Number(count)),
     stop: () => server.kill(),
     resume: () => server.start(),
     async endHosts() {

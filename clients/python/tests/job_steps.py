@@ -4,6 +4,7 @@ import datetime
 import json
 import queue
 import urllib.parse
+import zoneinfo
 from concurrent.futures import ThreadPoolExecutor
 
 import claviger
@@ -64,7 +65,8 @@ class JobSteps:
     def __init__(self, server, proxy, direct, name):
         self.server, self.proxy, self.direct, self.name = server, proxy, direct, name
         self._hosts, self._threads, self._key = {}, ThreadPoolExecutor(8), None
-        self._noon = datetime.timezone(datetime.timedelta(hours=12 - datetime.datetime.now(datetime.UTC).hour))
+        self._hours_west = datetime.datetime.now(datetime.UTC).hour - 12
+        self._noon = zoneinfo.ZoneInfo(f"Etc/GMT{self._hours_west:+}")
 
     def start(self, who, *words):
         given = dict(word.partition("=")[::2] for word in words)
@@ -88,9 +90,12 @@ class JobSteps:
         self._hosts[who] = Host(client, self.name, make_job, self._threads, given)
 
     def earlier(self, state, kind, days=0):
-        ahead = datetime.timedelta(hours=2 if kind in ("east", "dawn") else 0)
+        ahead = datetime.timedelta(hours=2 if kind in ("east", "dawn", "abroad") else 0)
         began = self._night(int(days)) - ahead
-        if kind in ("daily", "dawn"):
+        if kind == "abroad":
+            zone = f"Etc/GMT{self._hours_west - 2:+}"
+            self._key, times = began.date().isoformat(), {**times_of("day", began - datetime.timedelta(hours=3)), "zone": zone}
+        elif kind in ("daily", "dawn"):
             self._key, times = began.date().isoformat(), times_of("day", began.replace(hour=0))
         else:
             offset = int((began.utcoffset() + ahead).total_seconds())
@@ -157,8 +162,14 @@ class JobSteps:
         until(matches)
 
     def check(self, state):
-        jobs = json.loads(self.server.command("once", "check", "--json").stdout)["jobs"]
-        assert [job["state"] for job in jobs if job["name"] == self.name] == [state]
+        assert self._checked()["state"] == state
+
+    def gaps(self, count):
+        assert len(self._checked()["missed"]) == int(count)
+
+    def _checked(self):
+        [job] = [job for job in json.loads(self.server.command("once", "check", "--json").stdout)["jobs"] if job["name"] == self.name]
+        return job
 
     def stop(self):
         self.server.kill()

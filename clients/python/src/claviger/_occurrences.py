@@ -88,11 +88,32 @@ class Occurrence:
         # The same line further east has had its turn already. Daylight saving can move one of the times.
         return self.start < other.next and self.start + own < other.start + its + min(MAX_SHIFT, (other.next - other.start) / 2)
 
+    def start_as_seen_by(self, other: Occurrence) -> float:
+        """Returns when this run has begun by the settings of another host, whose earlier times belong to other runs (O47)."""
+        if other.is_scheduled and not self.is_scheduled:
+            return self.start
+        if self.is_scheduled and not other.is_scheduled:
+            try:
+                return of_period(other.schedule, datetime.datetime.fromtimestamp(self.start, _UTC), other._zone_of_period()).start
+            except (ValueError, OverflowError):
+                return self.start  # Any client can write the record (O18).
+        # A host further east had its turn earlier. With short gaps, only its latest time is this run.
+        own, its = self._offset_at(self.start), other._offset_at(self.start)
+        return self.start if own is None or its is None else self.start - max(0, its - own) % (self.next - self.start)
+
+    def _zone_of_period(self) -> datetime.tzinfo:
+        """Returns the zone, or else the offset that the key and the start show."""
+        if self.schedule == "hour":
+            return _UTC
+        first = self.key + {"week": "-1", "month": "-01"}.get(self.schedule, "")
+        return _zone(self.zone) or datetime.timezone((_midnight(datetime.date.fromisoformat(first), _UTC) - self.start) * _SECOND)
+
+    def _offset_at(self, time: float) -> float | None:
+        offsets = _offsets(self.zone, time)
+        return self.offset if isinstance(offsets, str) else offsets[0]
+
     def _known_offset(self) -> float | None:
-        if self.offset is not None:
-            return self.offset
-        offsets = _offsets(self.zone, self.start)
-        return None if isinstance(offsets, str) else offsets[0]
+        return self._offset_at(self.start) if self.offset is None else self.offset
 
     def __str__(self) -> str:
         schedule = repr(self.schedule) if self.schedule else f"the scheduled time {self.key}"
@@ -186,11 +207,18 @@ def _name(zone: datetime.tzinfo | None) -> str:
 
 def _offsets(name: str, time: float) -> list[float] | str:
     """Two names may mean one zone, so their offsets in summer and winter decide. An unknown name stands for itself."""
+    zone = _zone(name)
     try:
-        zone = _UTC if name in ("Z", "UTC", "Etc/UTC", "GMT") else zoneinfo.ZoneInfo(name)
-        return [_offset(zone, time + days * DAY) for days in (0, 182)]
-    except (KeyError, ValueError, OSError, OverflowError):
+        return name if zone is None else [_offset(zone, time + days * DAY) for days in (0, 182)]
+    except (ValueError, OSError, OverflowError):
         return name
+
+
+def _zone(name: str) -> datetime.tzinfo | None:
+    try:
+        return _UTC if name in ("Z", "UTC", "Etc/UTC", "GMT") else zoneinfo.ZoneInfo(name)
+    except (KeyError, ValueError, OSError):
+        return None
 
 
 def _offset(zone: datetime.tzinfo, time: float) -> int:

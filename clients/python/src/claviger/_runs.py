@@ -57,8 +57,8 @@ def gap_key(name: str, success: Occurrence) -> str:
     return f"{PREFIX}{name}/{GAP}{round(1000 * success.next)}"
 
 
-def gap_record(success: Occurrence, own: Occurrence) -> bytes:
-    return urllib.parse.urlencode({"format": _FORMAT, "key": success.key, **fields_of(success), "until_ms": round(1000 * own.start)}).encode()
+def gap_record(success: Occurrence, until: float) -> bytes:
+    return urllib.parse.urlencode({"format": _FORMAT, "key": success.key, **fields_of(success), "until_ms": round(1000 * until)}).encode()
 
 
 def retention_for_check(newest: Occurrence, now: float) -> float:

@@ -84,9 +84,11 @@ class JobSummary:
     def _record_gap(self, run: RunRecord, own: Occurrence, before: list[SummaryEntry]) -> None:
         success = self._newest([each for each in before if each.has_succeeded])
         last = None if success is None else success.occurrence
-        if last is not None and own.start > last.next and self._now >= last.due and not own.contradicts(last):
+        if last is None or self._now < last.due or own.competes_with(last):
+            return
+        if (until := own.start_as_seen_by(last)) > last.next:
             with self._store(run) as store:
-                store.put(_runs.gap_key(self._name, last), _runs.gap_record(last, own), own.retention, None, self._guard)
+                store.put(_runs.gap_key(self._name, last), _runs.gap_record(last, until), own.retention, None, self._guard)
 
     def update(self, run: RunRecord | None) -> None:
         """Adds a state of the run. None rolls back an attempt that has not started."""

@@ -72,18 +72,10 @@ def test_O7_a_start_belongs_to_the_latest_time_unless_the_next_is_imminent(now, 
     assert found == tuple(datetime.datetime.fromisoformat(each + "+00:00") for each in (planned, following))
 
 
-@pytest.mark.parametrize(
-    "now, tolerance, planned",
-    [
-        ("2026-07-01T03:00:02", None, "2026-07-01T03:00"),
-        ("2026-07-01T18:00:02", None, "2026-07-01T18:00"),
-        ("2026-07-01T18:30:00", None, "2026-07-01T03:00"),
-        ("2026-07-01T18:30:00", 3600, "2026-07-01T18:00"),
-    ],
-)
-def test_O7_a_further_zone_counts_only_for_a_start_that_is_on_time_there(now, tolerance, planned):
-    with time_machine.travel(datetime.datetime.fromisoformat(now + "+00:00"), tick=False):
-        (found, _), _ = crontab_times("0 3 * * *", [UTC, ZoneInfo("Asia/Tokyo")], tolerance)
+@pytest.mark.parametrize(("tolerance", "planned"), [(None, "2026-06-01T03:00"), (3600, "2026-06-03T03:00")])
+def test_O7_another_reading_of_the_days_counts_only_for_a_start_that_is_on_time_by_it(tolerance, planned):
+    with time_machine.travel(datetime.datetime(2026, 6, 3, 3, 30, tzinfo=UTC), tick=False):
+        found, _ = crontab_times("0 3 */2 * mon", UTC, tolerance)
     assert found == datetime.datetime.fromisoformat(planned + "+00:00")
 
 

@@ -1,9 +1,7 @@
 """manage.py claviger run, once ls and receipts trim"""
 
-import datetime
 import subprocess
 import sys
-from zoneinfo import ZoneInfo
 
 import pytest
 from django_programs import lines
@@ -70,26 +68,23 @@ def test_O1_two_hosts_and_the_command_line_run_a_command_once(manage, server, na
     assert own[0] == name and own[2:4] == ["succeeded", "1"] and india[1].endswith("-12-31T21:30Z")
 
 
-@pytest.mark.parametrize("shell", ["dash", "bash"])
-@pytest.mark.parametrize("rest", ["| gzip >new && mv new backup", "| (cat >new; mv new backup)", "| cat | cat >new && mv new backup", "| cat >new 2>&1 && mv new backup", ">new && mv new backup"])
-def test_O19_a_line_that_a_stand_by_would_feed_with_nothing_is_refused(manage, name, tmp_path, shell, rest):
+def test_O19_a_line_that_a_stand_by_would_feed_with_nothing_is_refused(manage, name, tmp_path):
     (tmp_path / "backup").write_text("rows")
-    line = manage("run", "--once", "v1", name, "--", "send_alerts", shell=(shell, "-c", '"$@" ' + rest, "-"))
+    line = manage("run", "--once", "v1", name, "--", "send_alerts", shell=("bash", "-c", '"$@" | gzip >new && mv new backup', "-"))
     assert "would pass empty data" in line.communicate(timeout=LIMIT)[1] and line.returncode != 0
     assert (tmp_path / "backup").read_text() == "rows"
 
 
-@pytest.mark.parametrize("line", ['"$@" >>log', '"$@" >log 2>&1', '"$@" | tee -a log', '"$@" | sed p >>log', 'x=$("$@"); echo $x >log'])
-def test_O19_a_line_with_a_log_runs(manage, name, tmp_path, line):
-    assert end(manage("run", "--once", "v1", name, "--", "send_alerts", shell=("bash", "-c", line + "; exit", "-")))[0] == 0
+def test_O19_a_line_with_a_log_runs(manage, name, tmp_path):
+    assert end(manage("run", "--once", "v1", name, "--", "send_alerts", shell=("bash", "-c", '"$@" | tee -a log; exit', "-")))[0] == 0
     assert (tmp_path / "log").read_text().startswith("sent\n")
 
 
-def test_O7_a_start_that_is_on_time_only_in_the_zone_of_cron_belongs_to_that_time(manage, name):
-    now = datetime.datetime.now(ZoneInfo("Pacific/Marquesas"))
-    line = "run", "--once-per", f"{now.minute} {now.hour} * * *", "--tolerance", "20m", name, "--", "send_alerts"
-    assert end(manage(*line, CRON_TZ="Pacific/Marquesas")) == (0, "sent\n")
-    assert f"{now.astimezone(datetime.UTC):%Y-%m-%dT%H:%M}Z" in end(manage("once", "ls", name))[1]
+@pytest.mark.parametrize(("kind", "key"), [("cronie", "-12-31T21:30Z"), ("debian", "-12-31T23:00Z")])
+def test_O51_a_schedule_has_the_zone_that_its_cron_obeys(manage, name, kind, key):
+    variables = {"CLAVIGER_CRON": kind, "CRON_TZ": "Asia/Kolkata", "CLAVIGER_CRON_TZ": "Asia/Dubai"}
+    assert end(manage("run", "--once-per", "0 3 1 1 *", name, "--", "send_alerts", **variables)) == (0, "sent\n")
+    assert key in end(manage("once", "ls", name))[1]
 
 
 def test_the_status_is_that_of_the_command_until_no_attempt_is_left(manage, name):

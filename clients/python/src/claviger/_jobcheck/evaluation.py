@@ -40,13 +40,17 @@ def _of_newest(job: JobHistory) -> tuple[State, str]:
         return "ok", ""
     if run.state != "running":
         return "running" if run.awaits_retry(job.now) and not job.keeps_failing else "failed", _failure(run, job.now)
-    running = f"attempt {run.attempts} has run on {run.host} since {minute(run.started)} UTC"
+    running = f"attempt {run.attempts} has run on {run.host} since {minute(run.started)} UTC{_cause(run)}"
     return ("failed", f"the two previous runs failed; {running}") if job.keeps_failing else ("running", running)
+
+
+def _cause(run: Run) -> str:
+    return "" if run.reason is None else f": {run.reason}"
 
 
 def _failure(run: Run, now: float) -> str:
     how = ", which lost its lock" if run.state == "abandoned" else "" if run.status is None else f", with status {run.status}"
-    where = f"on {run.host}{how}" + ("" if run.reason is None else f": {run.reason}")
+    where = f"on {run.host}{how}{_cause(run)}"
     if 0 < run.max_attempts <= run.attempts:
         return f"its only attempt failed {where}" if run.attempts == 1 else f"all {run.attempts} attempts failed; the last one {where}"
     is_planned = run.retry is not None and run.awaits_retry(now)
@@ -64,9 +68,10 @@ def _overdue(job: JobHistory) -> str | None:
         if job.now >= due:
             return f"no run since it was due at {minute(scheduled)} UTC"
     if expected is not None and job.now >= expected.due:
-        return f"no run since it was due at {minute(expected.next if expected.is_scheduled else expected.due)} UTC"
+        cause = _cause(run) if run is not None and run.state == "running" else ""
+        return f"no run since it was due at {minute(expected.next if expected.is_scheduled else expected.due)} UTC{cause}"
     if run is not None and run.state == "running" and run.deadline is not None and job.now > run.deadline:
-        return f"it should have ended by {minute(run.deadline)} UTC"
+        return f"it should have ended by {minute(run.deadline)} UTC{_cause(run)}"
     return None
 
 

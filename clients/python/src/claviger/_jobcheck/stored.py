@@ -90,7 +90,7 @@ def run_of(key: str, value: bytes | str, *, expires: bool = False) -> Run | None
             status=str(_runs.number(fields["status"])) if "status" in fields else None,
             deadline=_time(fields["deadline_ms"]) if "deadline_ms" in fields else None,
             watched=is_kept or fields.get("watched") != "false",
-            reason=_text(fields.get("reason", "")).strip() or None if state == "failed" else None,
+            reason=_text(fields.get("reason", "")).strip() or None if state != "succeeded" else None,
             keep=_time(fields["keep_ms"]) if re.fullmatch(r"[1-9][0-9]{0,17}", fields.get("keep_ms", "")) else None,
             retry=_time(fields["retry_ms"]) if "retry_ms" in fields else None,
             max_attempts=_runs.number(fields.get("max_attempts", "0")),

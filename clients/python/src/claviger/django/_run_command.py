@@ -31,7 +31,7 @@ from .._lease import Lease
 from .._log import log
 from .._once import DEFAULT_ATTEMPTS, Once
 from .._schedulers import crontab_times
-from . import _data_output, _workers
+from . import _cron, _data_output, _workers
 from ._client import client
 from ._descendants import Descendants
 from ._signals import SignalWatch, Stopped
@@ -75,7 +75,7 @@ def add_to(commands: Any) -> None:
     parser.add_argument("--attempts", type=int, metavar=str(DEFAULT_ATTEMPTS), help="the attempts of all hosts together")
     parser.add_argument("--keep", type=duration, metavar="90d", help="forget the run of --once this long after its end")
     parser.add_argument("--tolerance", type=duration, metavar="5m", help="how late a run may start before it is overdue")
-    parser.add_argument("--zone", type=_zone, metavar="UTC", help="the zone of --once-per. The default is the host's, as for cron")
+    parser.add_argument("--zone", type=_zone, metavar="UTC", help="the zone of --once-per. The default is that of cron, or of the host")
     parser.add_argument("--outlast-outages", action="store_true", default=None, help="retry for up to 1h without a database, as --once-per does")
 
 
@@ -120,7 +120,7 @@ class CommandRun:
         """Refuses on every host, so that the first try shows the mistake. Any other refusal would pass empty data on too."""
         if self._is_from_shell and (self._is_job or self._options["skip"]) and _data_output.stop_readers_of_data():
             reason = "a host that skips the command would pass empty data on to the line's | or >"
-            self._refuse(reason, "For a log, write >> or add 2>&1. Otherwise let the command write its file itself", _USAGE)
+            self._refuse(reason, "For a log, write >> instead of >, or tee -a instead of tee. Otherwise let the command write its file itself", _USAGE)
 
     def _check_options(self) -> None:
         given = {name for name, value in self._options.items() if value is not None}
@@ -178,10 +178,11 @@ class CommandRun:
         if options["once"] is not None:
             keep = None if options["keep"] is None else datetime.timedelta(seconds=options["keep"])
             return client.once(name, options["once"], keep=keep, **terms)
-        schedule, zone = options["once_per"], options["zone"] or _host_zone()
+        schedule = options["once_per"]
         if schedule.strip().lower() in _occurrences.RETENTIONS:
-            return client.once_per(name, schedule, zone=zone, tolerance=options["tolerance"], **terms)
-        planned, zone = crontab_times(schedule, [zone] if options["zone"] else [zone, *_cron_zone()], options["tolerance"])
+            return client.once_per(name, schedule, zone=options["zone"] or _host_zone(), tolerance=options["tolerance"], **terms)
+        zone = options["zone"] or _cron_zone()
+        planned = crontab_times(schedule, zone, options["tolerance"])
         times = _occurrences.at(*planned).tolerating(_occurrences.tolerance(options["tolerance"]))
         lock = client.lock(name, timeout=timeout, at_most=options["at_most"])
         return Once(lock, client._contexts, _occurrences.of_crontab(_crontab.normalized(schedule), zone, times), terms["attempts"])
@@ -322,12 +323,13 @@ def _zone(name: str) -> datetime.tzinfo:
         raise argparse.ArgumentTypeError("expected a time zone such as UTC or Europe/Paris") from None
 
 
-def _cron_zone() -> list[datetime.tzinfo]:
-    """Only some versions of cron obey CRON_TZ, and all pass it on. So it comes after the host's zone."""
+def _cron_zone() -> datetime.tzinfo:
+    variable, value = _cron.zone_variable() or ("", "/etc/localtime")
+    name = value.removeprefix(":")
     try:
-        return [_zone(os.environ["CRON_TZ"].removeprefix(":"))]
-    except (KeyError, argparse.ArgumentTypeError):
-        return []
+        return _host_zone() if name == "/etc/localtime" else _zone(name)
+    except argparse.ArgumentTypeError:
+        raise CommandError(f"{variable} is {value!r}, which is no name of a time zone. Pass one with --zone", returncode=_USAGE) from None
 
 
 def _host_zone() -> datetime.tzinfo:

@@ -103,13 +103,26 @@ class BackgroundWorkE2eTest {
     void aLongWaitIsExplained_andTheJobSucceedsWhenTheWorkHasEnded() throws Exception {
         try (Program run = run(PERL, "sh work $$ &", "--once=v1")) {
             await("the explanation").until(() -> run.err().endsWith("\n"));
-            assertThat(claviger("once ls").out()).contains("running");
+            await("the check has it too")
+                    .until(() -> claviger("once check n").out().matches("(?s).*running .*\\(sh\\) .*--background 0.*"));
             Files.createFile(folder.resolve("go"));
             assertThat(run.status()).isZero();
             assertThat(run.err())
-                    .matches("claviger run: the command has ended, but its work in the background keeps 'n':"
-                            + " process \\d+ \\(sh\\)\\. If that is a daemon, start it with setsid\n");
-            assertThat(claviger("once check --with-hosts n").status()).isZero();
+                    .matches(
+                            "claviger run: the command has ended, but its work in the background keeps 'n':"
+                                    + " process \\d+ \\(sh\\)\\. If that is a daemon, start it with setsid, or add --background 0\n");
+            assertThat(claviger("once check n").out()).contains("ok").doesNotContain("background");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1s"})
+    void O42_afterItsLimitTheWorkGoesOnWithoutTheLock(String limit) throws Exception {
+        try (Program run = run(PERL, "sh work $$ >log 2>&1 &", "--once=v1", "--background=" + limit)) {
+            assertThat(run.status()).as(run.err()).isZero();
+            assertThat(others.lock("n").tryAcquire()).isPresent();
+            Files.createFile(folder.resolve("go"));
+            await("the work finishes").until(() -> Files.exists(folder.resolve("finished")));
         }
     }
 

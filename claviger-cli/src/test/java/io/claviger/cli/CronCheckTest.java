@@ -1,6 +1,7 @@
 package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.LockClient;
 import io.claviger.UnavailableException;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -36,7 +38,10 @@ class CronCheckTest {
         Files.writeString(program, "#!/bin/sh\ncat '" + folder.resolve("own") + "'\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
         Files.createDirectory(folder.resolve("cron.d"));
-        environment.putAll(Map.of("HOME", folder.toString(), "PATH", program.getParent() + ":/usr/bin:/bin"));
+        // The users of its lines must be able to enter it.
+        assertThat(folder.toFile().setExecutable(true, false)).isTrue();
+        environment.putAll(Map.of(
+                "HOME", folder.toString(), "PATH", program.getParent() + ":/usr/bin:/bin", "CLAVIGER_CRON", "debian"));
     }
 
     @AfterEach
@@ -82,7 +87,8 @@ class CronCheckTest {
         assertThat(claviger(0, "cron check"))
                 .contains("crontab:6  once: report, next at ", "crontab:9  once: backup", "once: boot, for the key v1")
                 .contains("crontab:11  on every host: find", "run this check as daemon")
-                .hasLineCount(6);
+                .contains("shop.dpkg-old:1  left out")
+                .hasLineCount(7);
         assertThat(claviger(0, "once check --json"))
                 .contains("0 10 * * sat,sun; 30 8 * * mon-fri", "0 0 * * *")
                 .containsPattern("\"due\": ?\"[-0-9]+T(10:30|12:00):00Z")
@@ -143,6 +149,22 @@ class CronCheckTest {
             """)
     void aHarmlessPipePasses(String command, boolean hasNote) throws Exception {
         assertThat(check(0, "0 3 * * * once(a) " + command).contains("Note: ")).isEqualTo(hasNote);
+    }
+
+    @Test
+    void O51_aLineWhoseUserCannotReadItIsNamed() throws Exception {
+        assumeTrue(System.getProperty("user.name").equals("root"), "only root can ask what another user may read");
+        Path file = Files.writeString(folder.resolve("cron.d/shop"), SHELL + "0 4 * * * daemon once(sync) x\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        assertThat(check(1, "")).contains("shop:2  WRONG: daemon cannot read this file");
+    }
+
+    @Test
+    void aLineThatHidesItsErrorsFromKeepOutputGetsANote() throws Exception {
+        assertThat(check(0, "@daily once(a --keep-output) x >>log 2>&1")).contains("--error-log FILE");
+        assertThat(check(0, "@daily once(a --keep-output --error-log log) x >>log 2>&1"))
+                .doesNotContain("Note");
+        assertThat(check(0, "@daily once(a --keep-output) x >>log")).doesNotContain("Note");
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.LockClient;
 import io.claviger.fixtures.Program;
@@ -106,6 +107,19 @@ class KeepOutputE2eTest {
         Program.Result checked = start(check, "").await();
         assertThat(checked.status()).isEqualTo(1);
         assertThat(checked.out()).containsPattern("job +ok .* was lost: No space left on device");
+    }
+
+    @Test
+    void O38_aJobThatHasFilledTheDiskOfItsLogHasThatAsItsReason() {
+        String mount =
+                "mkdir -p disk; unshare -rm sh -c 'mount -t tmpfs -o size=1m none disk && exec \"$@\" 2>>disk/log' - ";
+        assumeTrue(start(mount + "true", "").status() == 0, "needs the right to mount a file system");
+
+        assertThat(start(mount + "\"$@\"", "head -c 5000000 /dev/zero >disk/rows")
+                        .status())
+                .isEqualTo(1);
+
+        assertThat(attempts().get(0).reason()).contains("No space left on device");
     }
 
     @Test

@@ -1,9 +1,14 @@
 package io.claviger.cli;
 
+import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.LockClient;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.server.TestServer;
+import io.claviger.kv.Value;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobRuns;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -12,7 +17,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +98,46 @@ class MarkedLinesE2eTest {
     }
 
     @Test
+    void O50_aScriptThatCountsItsCopiesSeesNoFurtherOne_andYesIsNoFailure() throws Exception {
+        JobLauncher.assumeLinuxWith("bash", "pgrep");
+        Files.writeString(folder.resolve("guard"), "pgrep -fc " + folder.getFileName() + "/guard\n");
+        String line = "sh " + folder + "/guard; yes | head -1 && echo next";
+        assertThat(cron("claviger-sh", "once(a) " + line)).isEqualTo(type("/bin/sh", "-c", line));
+    }
+
+    @Test
+    void O50_aStandByIsSilentAboutARecordedFailure() throws Exception {
+        JobLauncher.assumeLinuxWith("bash");
+        String line = "once(a) [ -e last-day-of-month ] && touch ran";
+        assertThat(cron("claviger-sh", line)).isEqualTo(new Program.Result(1, "", ""));
+        assertThat(cron("claviger-sh", line)).isEqualTo(new Program.Result(121, "", ""));
+    }
+
+    @Test
+    void O52_aStartThatFitsNoTimeRuns_unlessItMayRepeatTheRunOfAnotherHost() throws Exception {
+        JobLauncher.assumeLinuxWith("bash");
+        environment.put("CLAVIGER_CRON_TZ", "UTC");
+        for (String job : List.of("own", "other")) {
+            String line = "once(" + job + ") echo $CLAVIGER_ONCE_KEY >>" + job;
+            assertThat(cron("claviger-sh", line)).isEqualTo(new Program.Result(0, "", ""));
+            try (LockClient client = LockClient.connect(server.url())) {
+                String key = ".claviger/once/" + job + "/"
+                        + Files.readString(folder.resolve(job)).strip();
+                String run = client.keyValues().get(key).orElseThrow().value().asText();
+                run = run.replaceFirst("started_ms=\\d+", "started_ms=" + (System.currentTimeMillis() - 3_600_000));
+                client.keyValues()
+                        .put(key, Value.text(job.equals("own") ? run : run.replaceFirst("host=[^&]*", "host=web2")));
+            }
+            Program.Result result = cron("claviger-sh", line);
+            assertThat(result.out()).contains("fits no time of its schedule", "CLAVIGER_CRON_TZ=");
+            assertThat(result.status()).isEqualTo(job.equals("own") ? 0 : 2);
+            assertThat(Files.readAllLines(folder.resolve(job))).hasSize(job.equals("own") ? 2 : 1);
+        }
+        assertThat(type("claviger", "once", "check", "other").out())
+                .containsPattern("other +failed .*CLAVIGER_CRON_TZ");
+    }
+
+    @Test
     void O50_anUnmarkedLineNeedsNoJava() throws Exception {
         environment.put("JAVA_HOME", "/none");
         assertThat(cron("claviger-sh", "once=1; false | echo $once $SHELL"))
@@ -122,10 +169,39 @@ class MarkedLinesE2eTest {
     void O50_aStartByHandHasTheVariablesAndTheInputOfCron() throws Exception {
         JobLauncher.assumeLinuxWith("bash");
         cron("true", "once(a) echo $GREETING 100\\%; cat%first%second");
+        environment.put("CLAVIGER_CRON", "debian");
+        Files.writeString(
+                folder.resolve("crontab"),
+                "CLAVIGER_URL=" + server.url() + "\nPATH=" + System.getenv("PATH") + "\n"
+                        + Files.readString(folder.resolve("crontab")));
         for (int extra = 0; extra < 2; extra++) {
             assertThat(type("claviger", "cron", "start", "a"))
                     .isEqualTo(new Program.Result(0, "hello 100%\nfirst\nsecond\n", ""));
         }
+    }
+
+    @Test
+    @Tag("full")
+    void O48_aRetryFollowsAnOutageThatHasCostTheLock() throws Exception {
+        JobLauncher.assumeLinuxWith("bash");
+        String line = "once(a --retry-after 5s --grace 1s) echo $CLAVIGER_ATTEMPT >>ran; [ $CLAVIGER_ATTEMPT = 2 ]";
+        try (TestServer durable = TestServer.builder()
+                        .dataDirectory(folder.resolve("data"))
+                        .start();
+                LockClient client = LockClient.connect(durable.url() + "?connect-timeout=60s")) {
+            environment.put("CLAVIGER_URL", durable.url() + "?session-ttl=10s");
+            FutureTask<Program.Result> job = new FutureTask<>(() -> cron("claviger-sh", line));
+            Thread.ofPlatform().start(job);
+            await("the failure is recorded")
+                    .until(() -> job.isDone()
+                            || JobRuns.of(client).last("a", 1).stream()
+                                    .anyMatch(run -> run.state() == JobRun.State.FAILED));
+            durable.stop();
+            Thread.sleep(11_000); // The outage outlasts the session and the delay.
+            durable.restart();
+            assertThat(job.get().status()).as(job.get().out()).isZero();
+        }
+        assertThat(folder.resolve("ran")).hasContent("1\n2\n");
     }
 
     @Test

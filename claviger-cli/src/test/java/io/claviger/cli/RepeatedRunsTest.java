@@ -150,6 +150,7 @@ class RepeatedRunsTest {
         assertThat(others.lock("job").tryAcquire()).isEmpty();
         host.signal(Signals.Kind.TERM);
         assertThat(host.status()).isEqualTo(3);
+        assertThat(host.err()).contains("no retry follows attempt 2, because of the signal TERM");
         assertThat(hosts.claviger(1, "once", "check")).contains("with status 3; no retry is planned");
         assertThat(others.lock("job").tryAcquire()).isPresent();
         assertThat(ran()).containsExactly("a/1", "a/2");
@@ -157,7 +158,9 @@ class RepeatedRunsTest {
 
     @Test
     void O48_noRetryIsPlannedBeyondThePeriod_orForAnExtraRun() throws Exception {
-        assertThat(start("--once-per day --retry-after 20h", "exit 3").status()).isEqualTo(3);
+        InProcessCli host = start("--once-per day --retry-after 20h", "exit 3");
+        assertThat(host.status()).isEqualTo(3);
+        assertThat(host.err()).contains("no retry follows attempt 1, because the next run would begin first");
         assertThat(start("--once-per day --retry-after 1h --again", "exit 3").status())
                 .isEqualTo(3);
         assertThat(hosts.claviger(1, "once", "check")).contains("no retry is planned");

@@ -6,17 +6,20 @@ import io.claviger.LockClient;
 import io.claviger.fixtures.Program;
 import io.claviger.fixtures.server.TestServer;
 import io.claviger.kv.Value;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests {@code claviger run} within the lines of real shells. In a line, {@code JOB} stands for a run-once job that creates the
@@ -62,103 +65,38 @@ class ShellLinesE2eTest {
                 Files.writeString(folder.resolve(name), text), PosixFilePermissions.fromString("rwx------"));
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '¦', quoteCharacter = '`', textBlock = """
-            dash ¦ JOB >>log
-            dash ¦ JOB >log 2>&1
-            dash ¦ JOB 2>&1 | cat
-            dash ¦ JOB >/dev/null
-            dash ¦ JOB 2>>log
-            bash ¦ exec 5>cron; rm cron; bash -c "JOB 2>>log" >&5 2>&5; true
-            dash ¦ JOB && true
-            dash ¦ x=$(JOB)
-            bash ¦ x=$(JOB)
-            dash ¦ echo "JOB; true" >script; dash script >log
-            bash ¦ echo "JOB; true" >script; bash script >log
-            dash ¦ dash -c "JOB; true" | cat
-            dash ¦ dash -c "JOB; true" >log
-            bash ¦ exec > >(cat >log); JOB; true
-            bash ¦ JOB > >(tee -a log); true
-            bash ¦ JOB > >(sort | tee -a log); true
-            bash ¦ JOB > >(cat >log) 2>&1; true
-            bash ¦ JOB > >(cat >>log); true
-            bash ¦ JOB > >(sed s/^/out:/); true
-            dash ¦ JOB | tee -a log
-            dash ¦ perl -e 'open my $out, "-|", @ARGV; print <$out>' JOB
-            dash ¦ perl -e 'fork or open(STDOUT, ">out") && exec @ARGV; wait' JOB
-            dash ¦ claviger run job -- touch ran | cat >new
-            dash ¦ claviger run --once v1 --again job -- touch ran | cat >new
-            """)
-    void O19_aCorrectLineRuns(String shell, String line) throws Exception {
-        assertThat(run(shell, line)).isEqualTo(new Program.Result(0, "", ""));
-        assertThat(folder.resolve("ran")).exists();
+    static Stream<Arguments> lines() throws IOException {
+        Stream<String> own = Stream.of(
+                "0 dash claviger run job -- touch ran | cat >new",
+                "0 dash claviger run --once v1 --again job -- touch ran | cat >new",
+                "143 dash CLAVIGER_PERL=none JOB | gzip >new && touch uploaded",
+                "143 dash claviger run --skip job -- touch ran | gzip >new && touch uploaded",
+                "143 dash CLAVIGER_WIAT=1 JOB | gzip >new && touch uploaded");
+        return Stream.concat(Files.readAllLines(Path.of("../clients/shell-lines.txt")).stream(), own)
+                .filter(line -> line.matches("\\d.*"))
+                .map(line -> Arguments.of((Object[]) line.split(" ", 3)));
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '¦', textBlock = """
-            logger      ¦ #!/bin/sh           ¦ cat >log                    ¦ JOB | logger -t job
-            mail        ¦ #!/bin/sh           ¦ cat >log                    ¦ JOB | sort | mail -s job ops
-            ts          ¦ #!/usr/bin/env perl ¦ print <STDIN>               ¦ JOB | ts >>log
-            systemd-cat ¦ #!/usr/bin/perl     ¦ socketpair OUT, IN, 1, 1, 0; open STDOUT, ">&OUT"; exec "cat" ¦ JOB | systemd-cat
-            """)
-    void O19_aPipeIntoALogIsSpared(String program, String interpreter, String code, String line) throws Exception {
-        script(program, interpreter + "\n" + code + "\n");
-        O19_aCorrectLineRuns("dash", line);
-    }
-
-    @Test
-    void O19_aLogOfALaterStageDoesNotSpareThePipeline() throws Exception {
+    @MethodSource("lines")
+    void O19_aLineIsRefusedIfAStandByWouldFeedItWithNothing(int status, String shell, String line) throws Exception {
         script("logger", "#!/bin/sh\ncat >log\n");
-        assertThat(run("dash", "JOB | (cat >part; touch uploaded) | logger").status())
-                .isEqualTo(143);
-        assertThat(folder.resolve("uploaded")).doesNotExist();
-    }
+        script("mail", "#!/bin/sh\ncat >log\n");
+        script("ts", "#!/usr/bin/env perl\nprint <STDIN>\n");
+        script("systemd-cat", "#!/usr/bin/perl\nsocketpair OUT, IN, 1, 1, 0; open STDOUT, '>&OUT'; exec 'cat'\n");
+        script("cron", "#!/usr/bin/perl\nexit(system('dash', @ARGV) >> 8)\n");
+        script("cron-bash", "#!/usr/bin/perl\n$0 = 'cron'; exit(system('bash', @ARGV) >> 8)\n");
 
-    /** The last two are harmless, but look the same. */
-    @ParameterizedTest
-    @CsvSource(delimiter = '¦', textBlock = """
-            dash ¦ 143 ¦ JOB | gzip >new && touch uploaded
-            bash ¦ 143 ¦ JOB | gzip >new && touch uploaded
-            dash ¦ 143 ¦ JOB | (cat >part; touch uploaded)
-            dash ¦ 143 ¦ JOB | (cat >part; cat part) | (cat; touch uploaded)
-            dash ¦ 137 ¦ JOB | (trap '' TERM; cat >part; touch uploaded)
-            dash ¦ 143 ¦ CLAVIGER_PERL=none JOB | gzip >new && touch uploaded
-            dash ¦ 143 ¦ claviger run --skip job -- touch ran | gzip >new && touch uploaded
-            dash ¦ 143 ¦ CLAVIGER_WIAT=1 JOB | gzip >new && touch uploaded
-            bash ¦ 2   ¦ JOB > >(gzip >new && touch uploaded); exit
-            bash ¦ 2   ¦ JOB > >(gzip | cat >new && touch uploaded); exit
-            bash ¦ 2   ¦ JOB > >(gzip | cat >new; touch uploaded); exit
-            dash ¦ 143 ¦ JOB | tee -a log >new && touch uploaded
-            dash ¦ 143 ¦ JOB | sort >new 2>&1 && touch uploaded
-            dash ¦ 143 ¦ JOB | sort -o new && touch uploaded
-            dash ¦ 2   ¦ JOB >file && touch uploaded
-            bash ¦ 2   ¦ JOB >file
-            dash ¦ 2   ¦ JOB >out.log 2>err.log || { cat err.log; exit 2; }
-            dash ¦ 143 ¦ JOB | tee log
-            """)
-    void O19_aLineThatAStandByWouldFeedWithNothingIsRefused(String shell, int status, String line) throws Exception {
         Program.Result result = run(shell, line);
-        assertThat(result.out()).contains(REFUSAL);
-        assertThat(result.status()).isEqualTo(status);
-        assertThat(folder.resolve("ran")).doesNotExist();
+
+        assertThat(result.status()).as(result.out()).isEqualTo(status);
+        assertThat(Files.exists(folder.resolve("ran"))).isEqualTo(status == 0);
         assertThat(folder.resolve("uploaded")).doesNotExist();
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '¦', quoteCharacter = '`', textBlock = """
-            timeout 100 JOB | gzip >new
-            JOB 2>&1 | gzip >new
-            echo "JOB >file; true" >script; dash script
-            """)
-    void aLineThatCannotBeToldFromACorrectOneRuns(String line) throws Exception {
-        O19_aCorrectLineRuns("dash", line);
-    }
-
-    @Test
-    void O19_aShellThatBecomesItsLastCommandIsRecognizedUnderCron() throws Exception {
-        script("cron", "#!/usr/bin/perl\nexit(system(@ARGV) >> 8)\n");
-        O19_aLineThatAStandByWouldFeedWithNothingIsRefused("dash", 2, "cron dash -c 'exec JOB >file'");
-        O19_aCorrectLineRuns("dash", "cron dash -c 'exec JOB >>log'");
+        if (status == 0) {
+            assertThat(result.out()).isEmpty();
+        } else {
+            assertThat(result.out()).contains(REFUSAL, ">> instead of >", "tee -a");
+        }
     }
 
     @Test

@@ -11,16 +11,18 @@ import java.util.Optional;
  * these two, so it needs no parser and no further read. {@link GapHistory} derives the keys between them.
  *
  * @param success the occurrence of that success
- * @param until the scheduled time of the later run, or the start of its period
+ * @param until the scheduled time of the later run, or the start of its period, by the settings of that success
  */
 record GapRecord(Occurrence success, Instant until) {
     private static final int FORMAT = 1;
 
     /** Returns the gap before a run, unless the job's tolerance covers it, or its schedule has changed. */
     static Optional<GapRecord> between(Occurrence success, Occurrence own, Instant now) {
-        return own.start().isAfter(success.next()) && !now.isBefore(success.due()) && !own.contradicts(success)
-                ? Optional.of(new GapRecord(success, own.start()))
-                : Optional.empty();
+        if (now.isBefore(success.due()) || own.competesWith(success)) {
+            return Optional.empty();
+        }
+        return Optional.of(new GapRecord(success, own.startAsSeenBy(success)))
+                .filter(gap -> gap.until.isAfter(success.next()));
     }
 
     /** Returns empty for a damaged record, or one of a newer format. */

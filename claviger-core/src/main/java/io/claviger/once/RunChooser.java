@@ -6,7 +6,6 @@ import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import java.time.Instant;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -14,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the run that a start of a periodic job belongs to, under the job's lock. That is the run with the start's own
- * key, with three exceptions.
+ * key, with four exceptions.
  *
  * <p><b>Hosts with different settings share a run</b> (SPEC O9). They compute different keys, so the later start takes the
  * key of the earlier run. It then finds its success, or shares its attempts and its receipt. The job's summary shows the
@@ -30,6 +29,10 @@ import java.util.stream.Stream;
  *
  * <p><b>A start may first make up a missed run</b> (O49). It never goes behind the newest run, or across a change of the
  * schedule. So the runs keep their order, however many hosts catch up.
+ *
+ * <p><b>A start by cron is due</b> (O52), so an earlier start of the same cron is no reason to skip it. If it fits no time
+ * of its schedule, and this host has finished the latest one, it gets a run of its own. If another host has, the start fails,
+ * because a second run may then be as wrong as none.
  */
 final class RunChooser {
     /** A run, and its stored record. */
@@ -54,6 +57,7 @@ final class RunChooser {
     private final String name;
     private final Occurrence own;
     private final JobSettings settings;
+    private final StartFacts facts;
     private final Function<String, CompletableFuture<Optional<Entry>>> readRun;
     private final Instant now;
     private final JobStatusEvaluator summarized;
@@ -65,24 +69,26 @@ final class RunChooser {
             String name,
             Occurrence own,
             JobSettings settings,
+            StartFacts facts,
             Function<String, CompletableFuture<Optional<Entry>>> readRun) {
         this.client = client;
         this.guarded = guarded;
         this.name = name;
         this.own = own;
         this.settings = settings;
+        this.facts = facts;
         this.readRun = readRun;
         this.now = settings.clock().instant();
         this.summarized = new JobStatusEvaluator(name, now, false);
     }
 
     /**
-     * Returns the run. The future fails with an {@link AmbiguousExtraRunException}, or if the record of a run cannot be read.
+     * Returns the run. The future fails with an {@link AmbiguousExtraRunException} or a
+     * {@link StartFacts.OffScheduleException}, or if the record of a run cannot be read.
      *
      * @param summary the read of the summary. If it fails, the start keeps its own key (O12)
-     * @param earlier the occurrences that may be made up, the oldest first
      */
-    CompletableFuture<Choice> choose(CompletableFuture<Optional<Entry>> summary, List<Occurrence> earlier) {
+    CompletableFuture<Choice> choose(CompletableFuture<Optional<Entry>> summary) {
         return read(own)
                 .thenCombine(summary.exceptionally(unknown -> Optional.empty()), (mine, stored) -> {
                     stored.ifPresent(summarized::add);
@@ -90,7 +96,12 @@ final class RunChooser {
                 })
                 .thenCompose(mine -> mine.hasSucceeded()
                         ? CompletableFuture.completedFuture(mine)
-                        : missedOr(mine, earlier.stream().filter(this::isOpen).iterator()))
+                        : missedOr(
+                                mine,
+                                facts.earlier().stream().filter(this::isOpen).iterator()))
+                .thenCompose(found -> facts.offSchedule()
+                        .map(start -> offScheduleOr(found, start))
+                        .orElseGet(() -> CompletableFuture.completedFuture(found)))
                 .thenCompose(found -> settings.extraRun() && found.stored().isEmpty()
                         ? earlierRunOr(found)
                         : CompletableFuture.completedFuture(found));
@@ -98,13 +109,33 @@ final class RunChooser {
 
     /** Returns whether an occurrence follows the newest run, or is that run and has not succeeded. */
     private boolean isOpen(Occurrence earlier) {
-        return summarized
-                .newest()
-                .flatMap(newest -> newest.occurrence()
-                        .filter(its -> !own.contradicts(its))
-                        .map(its -> newest.run().state() == JobRun.State.SUCCEEDED ? its.next() : its.start()))
-                .filter(from -> !earlier.start().isBefore(from))
-                .isPresent();
+        Optional<Occurrence> newest =
+                summarized.newest().flatMap(JobRunRecord::occurrence).filter(its -> !own.competesWith(its));
+        if (newest.isEmpty()) {
+            return false;
+        }
+        Occurrence its = newest.get();
+        if (own.contradicts(its)) {
+            return earlier.followsRunOf(its);
+        }
+        boolean hasSucceeded = summarized.newest().orElseThrow().run().state() == JobRun.State.SUCCEEDED;
+        return !earlier.start().isBefore(hasSucceeded ? its.next() : its.start());
+    }
+
+    private CompletableFuture<Choice> offScheduleOr(Choice found, StartFacts.OffSchedule start) {
+        Optional<JobRun> finished = found.stored()
+                .flatMap(JobRun::of)
+                .filter(run -> !found.hasAttemptLeft(settings.attempts())
+                        && run.started().isBefore(start.earliest()));
+        if (finished.isEmpty()) {
+            return CompletableFuture.completedFuture(found);
+        }
+        return read(start.own()).thenApply(extra -> {
+            if (extra.stored().isEmpty() && !facts.isOfSameCron(finished.get())) {
+                throw new StartFacts.OffScheduleException(finished.get());
+            }
+            return extra;
+        });
     }
 
     private CompletableFuture<Choice> missedOr(Choice mine, Iterator<Occurrence> open) {
@@ -136,6 +167,8 @@ final class RunChooser {
     /** The summary has no results, and it still names a run that was forgotten. So the record of the run decides. */
     private CompletableFuture<Choice> sharedOr(Choice mine, Optional<JobStartRecord> start) {
         return candidates()
+                .filter(run -> !facts.isOfSameCron(run.run())
+                        || run.occurrence().filter(own::hasScheduleOf).isEmpty())
                 .filter(run -> run.covers(own, now)
                         || start.filter(last -> comesBefore(run, last)).isPresent())
                 .findFirst()

@@ -2,13 +2,14 @@ package io.claviger.cli.cron;
 
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.crontab.Cron;
+import io.claviger.cli.crontab.CronKind;
 import io.claviger.cli.crontab.CrontabLine;
 import io.claviger.cli.crontab.Crontabs;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.process.Signals;
-import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +36,7 @@ final class CronStartCommand extends CliCommand {
 
     @Override
     protected int run() throws InterruptedException {
-        Crontabs crontabs = Crontabs.read(context, job);
+        Crontabs crontabs = Crontabs.ofHost(context);
         CrontabLine line = crontabs.job(job).line();
         Crontabs.otherUserOf(line).ifPresent(user -> {
             throw new BadOptionException(
@@ -44,17 +45,26 @@ final class CronStartCommand extends CliCommand {
         if (line.command().contains("\uFFFD")) {
             throw new BadOptionException(line.place() + " is not UTF-8. Move its command into a script");
         }
-        MarkedShell shell = MarkedShell.of(line);
+        Cron cron = crontabs.cron();
+        if (cron.kind() == CronKind.UNKNOWN
+                && (line.command().contains("%") || line.command().contains("\\\\"))) {
+            throw new BadOptionException(line.place()
+                    + " has a % or two backslashes, which each cron reads in its own way, and " + Cron.NAME_THE_KIND);
+        }
+        MarkedShell shell = MarkedShell.of(line, cron.kind());
         ProcessBuilder builder = new ProcessBuilder(
                         shell.program(), "-c", shell.command().replaceFirst("\\)", " --again)"))
                 .inheritIO()
                 .redirectInput(ProcessBuilder.Redirect.PIPE);
         Map<String, String> variables = crontabs.environmentOf(line);
+        // The daemon is not above this start, which therefore cannot ask it.
+        variables.put(Cron.ZONE_VARIABLE, cron.zoneOf(line, variables).value());
+        if (cron.kind() != CronKind.UNKNOWN) {
+            variables.put(Cron.KIND_VARIABLE, cron.kind().name());
+        }
         builder.environment().clear();
         builder.environment().putAll(variables);
-        if (!crontabs.isNamed()) {
-            builder.directory(new File(variables.getOrDefault("HOME", "/")));
-        }
+        crontabs.directoryOf(variables).ifPresent(builder::directory);
         try {
             return await(builder.start(), shell.input());
         } catch (IOException failed) {

@@ -1,5 +1,7 @@
 package io.claviger.cli.cron;
 
+import io.claviger.cli.crontab.CronKind;
+import io.claviger.cli.crontab.CronKind.Rule;
 import io.claviger.cli.crontab.CrontabLine;
 import io.claviger.cli.options.BadOptionException;
 import java.io.File;
@@ -7,7 +9,7 @@ import java.io.File;
 /** What cron hands to {@code bin/claviger-sh} for a marked line. */
 record MarkedShell(String program, String command, String input) {
     /** @throws BadOptionException unless the crontab names such a shell above the line */
-    static MarkedShell of(CrontabLine line) {
+    static MarkedShell of(CrontabLine line, CronKind kind) {
         String shell = line.variables().getOrDefault("SHELL", "");
         if (!shell.matches("/(.*/)?claviger-(ba)?sh")) {
             throw new BadOptionException(
@@ -21,7 +23,10 @@ record MarkedShell(String program, String command, String input) {
         int part = 0;
         boolean isEscaped = false;
         for (char next : line.command().stripTrailing().toCharArray()) {
-            if (next != '%') {
+            boolean isSpecial = next == '%'
+                    ? kind.has(Rule.PERCENT_STARTS_INPUT)
+                    : next == '\\' && isEscaped && part == 0 && kind.has(Rule.BACKSLASH_ESCAPES_ITSELF);
+            if (!isSpecial) {
                 parts[part].append(next);
             } else if (isEscaped) {
                 parts[part].setCharAt(parts[part].length() - 1, next);

@@ -19,6 +19,9 @@ public record CrontabLine(
     /** The start of a mark. */
     public static final String MARK = "once(";
 
+    /** {@code bin/claviger-sh} passes the command of a marked line in this variable. */
+    private static final String COMMAND_VARIABLE = "_CLAVIGER_LINE";
+
     /** The longest command of a marked line. The system passes no argument of twice this length. */
     public static final int MAX_LENGTH = 64 * 1024;
 
@@ -42,6 +45,16 @@ public record CrontabLine(
         public boolean has(String start) {
             return words.stream().anyMatch(word -> word.startsWith(start));
         }
+    }
+
+    /** Returns whether a program with these variables was started for a marked line. */
+    public static boolean isRunning(Map<String, String> environment) {
+        return environment.containsKey(COMMAND_VARIABLE);
+    }
+
+    /** Returns the file of the line. */
+    public String file() {
+        return place.substring(0, place.lastIndexOf(':'));
     }
 
     /** Returns empty unless the command begins with a well-formed mark. */

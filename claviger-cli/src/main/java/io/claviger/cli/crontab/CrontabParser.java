@@ -1,5 +1,6 @@
 package io.claviger.cli.crontab;
 
+import io.claviger.cli.crontab.CronKind.Rule;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,15 +22,25 @@ final class CrontabParser {
     private CrontabParser() {}
 
     /** @param wanted the text that a line must contain. Each start of a job reads the whole file, and needs few lines */
-    static List<CrontabLine> parse(String file, String text, Users users, String wanted) {
+    static List<CrontabLine> parse(String file, String text, Users users, CronKind kind, String wanted) {
         List<CrontabLine> lines = new ArrayList<>();
         Map<String, String> variables = new HashMap<>();
         String[] rows = text.split("\n", -1);
         for (int at = 0; at < rows.length; at++) {
-            String row = rows[at].stripLeading();
-            if (!row.isEmpty() && row.charAt(0) != '#' && !setsVariable(row, variables) && row.contains(wanted)) {
-                lines.add(line(file + ":" + (at + 1), row, users, Map.copyOf(variables)));
+            int number = at + 1;
+            StringBuilder joined = new StringBuilder(rows[at]);
+            while (kind.has(Rule.BACKSLASH_JOINS_LINES) && rows[at].endsWith("\\") && at + 1 < rows.length) {
+                joined.deleteCharAt(joined.length() - 1).append(rows[++at]);
             }
+            int comment = kind.has(Rule.HASH_ENDS_LINE) ? joined.indexOf("#") : -1;
+            String row = (comment < 0 ? joined.toString() : joined.substring(0, comment)).stripLeading();
+            if (!row.isEmpty() && row.charAt(0) != '#' && !setsVariable(row, kind, variables) && row.contains(wanted)) {
+                lines.add(line(file + ":" + number, row, users, Map.copyOf(variables)));
+            }
+        }
+        if (kind.has(Rule.VARIABLES_COUNT_FOR_ALL_LINES)) {
+            Map<String, String> last = Map.copyOf(variables);
+            lines.replaceAll(line -> new CrontabLine(line.place(), line.schedule(), line.user(), line.command(), last));
         }
         return lines;
     }
@@ -37,13 +48,22 @@ final class CrontabParser {
     /** Returns the variables of a file that has nothing else. */
     static Map<String, String> variables(String text) {
         Map<String, String> variables = new HashMap<>();
-        text.lines().map(String::strip).filter(row -> !row.isEmpty()).forEach(row -> setsVariable(row, variables));
+        text.lines()
+                .map(String::strip)
+                .filter(row -> !row.isEmpty())
+                .forEach(row -> setsVariable(row, CronKind.UNKNOWN, variables));
         return variables;
     }
 
-    private static boolean setsVariable(String row, Map<String, String> variables) {
+    private static boolean setsVariable(String row, CronKind kind, Map<String, String> variables) {
         int equals = "0123456789*@-#".indexOf(row.charAt(0)) < 0 ? row.indexOf('=') : -1;
-        if (equals > 0) {
+        if (equals > 0 && kind.has(Rule.SETS_ONLY_SHELL_AND_PATH)) {
+            // The value is one word, with any quotes.
+            if (List.of("SHELL", "PATH").contains(row.substring(0, equals))) {
+                variables.put(
+                        row.substring(0, equals), row.substring(equals + 1).split("[ \t]", 2)[0]);
+            }
+        } else if (equals > 0) {
             variables.put(unquoted(row.substring(0, equals)), unquoted(row.substring(equals + 1)));
         }
         return equals > 0;

@@ -77,6 +77,20 @@ record PipelineStages(List<ProcessDescriptors> stages) {
                 .orElseGet(() -> !replacesOwnFile(programs.getLast(), shell));
     }
 
+    /** Returns whether a stage that is neither a filter nor a log program comes before a file that the line replaces. */
+    boolean convertsIntoNewFile(ProcessDescriptors shell) {
+        List<ProcessDescriptors> programs =
+                stages.stream().flatMap(stage -> programsOf(stage, shell)).toList();
+        return replacesOwnFile(programs.getLast(), shell)
+                && !programs.getLast()
+                        .target(ProcessDescriptors.OUTPUT)
+                        .equals(programs.getLast().target(ProcessDescriptors.ERRORS))
+                && !programs.stream()
+                        .allMatch(stage -> isFilter(stage)
+                                || isLogProgram(stage)
+                                || stage.name().equals("tee"));
+    }
+
     /** Errors in the same file do not make it a log, because they are those of the filter alone. */
     private static boolean replacesOwnFile(ProcessDescriptors stage, ProcessDescriptors shell) {
         return stage.isNamedFile(ProcessDescriptors.OUTPUT)

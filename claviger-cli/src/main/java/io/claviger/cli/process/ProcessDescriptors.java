@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -35,6 +36,10 @@ record ProcessDescriptors(ProcessHandle process) {
 
     static boolean isPipe(String target) {
         return target.startsWith("pipe:");
+    }
+
+    Optional<ProcessDescriptors> parent() {
+        return process.parent().map(ProcessDescriptors::new);
     }
 
     /** Returns the path of a descriptor's file, or a text such as {@code pipe:[4711]}. */

@@ -40,19 +40,24 @@ public final class CheckedJob {
         return plan.repetition().isWanted();
     }
 
-    /** Returns the words that follow the job's name in a list, with a comma before them. */
-    public String describeNext() {
+    /**
+     * Returns the words that follow the job's name in a list, with a comma before them.
+     *
+     * @param source says where the zone of a schedule comes from
+     */
+    public String describeNext(String source) {
         return plan.period()
                 .map(RunOncePlan.Period::occurrence)
-                .map(CheckedJob::describeNext)
+                .map(current -> describeNext(current, source))
                 .orElse(", for the key " + plan.key());
     }
 
-    private static String describeNext(Occurrence current) {
+    private static String describeNext(Occurrence current, String source) {
         return current.isScheduled()
                 ? ", next at "
                         + DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm 'UTC'", Locale.ROOT)
                                 .format(current.next().atOffset(ZoneOffset.UTC))
+                        + (", by the zone " + current.zone()).stripTrailing() + " " + source
                 : ", per " + current.schedule();
     }
 

@@ -42,6 +42,11 @@ final class ErrorLogReader {
         }
     }
 
+    /** See {@link LogTail#isOnFullDisk}. */
+    boolean isOnFullDisk() throws InterruptedException {
+        return tail.isOnFullDisk();
+    }
+
     private static String describe(IOException failure) {
         if (failure instanceof NoSuchFileException) {
             return "it does not exist";

@@ -87,6 +87,11 @@ final class FailedAttemptKeeper {
         }
     }
 
+    /** Returns whether the command writes its errors to a file on a full disk. <b>Blocks</b> for 3 s at most. */
+    boolean hasFullLog() throws InterruptedException {
+        return errorFile.isPresent() && errorFile.get().isOnFullDisk();
+    }
+
     /** Keeps a failed attempt. <b>Blocks</b> for 2 s at most. */
     void failed(Attempt attempt, int status, String reason, Optional<OutputExcerpt> excerpt)
             throws InterruptedException {

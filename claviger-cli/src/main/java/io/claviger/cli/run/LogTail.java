@@ -1,6 +1,7 @@
 package io.claviger.cli.run;
 
 import io.claviger.internal.text.Durations;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -69,6 +70,13 @@ final class LogTail {
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed.getCause());
         }
+    }
+
+    /** Returns whether the file system of the file has no room. <b>Blocks</b> for 3 s at most. */
+    boolean isOnFullDisk() throws InterruptedException {
+        File own = file.path().toFile();
+        Future<Boolean> isFull = callWithLimit(() -> own.getTotalSpace() > 0 && own.getUsableSpace() == 0);
+        return isFull.state() == Future.State.SUCCESS && isFull.resultNow();
     }
 
     private Optional<PreviousEnd> findEnd() throws IOException {
