@@ -28,6 +28,11 @@ type answer struct {
 // A proxy answers 502 or 504 while the server restarts.
 func (a answer) unavailable() bool { return a.status >= 502 && a.status <= 504 }
 
+func (a answer) failed() bool { return a.status >= 500 || a.status == 408 || a.status == 429 }
+
+// The work gets this time to stop, before another client can have the lock.
+const margin = 2 * time.Second
+
 var client = http.Client{
 	Timeout:       10 * time.Second,
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -49,7 +54,7 @@ func call(ctx context.Context, method, url string, body []byte) (a answer) {
 	if a.status = response.StatusCode; a.status == 200 && a.State != "held" {
 		return answer{status: 503, Message: "incomplete answer"}
 	}
-	a.validUntil = sent.Add(time.Duration((a.ValidSeconds - 2) * float64(time.Second)))
+	a.validUntil = sent.Add(time.Duration(a.ValidSeconds*float64(time.Second)) - margin)
 	return a
 }
 
@@ -68,7 +73,7 @@ func withLock(ctx context.Context, name string, work func(context.Context, int64
 	defer func() {
 		lease, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 		defer cancel()
-		for call(lease, "DELETE", url, nil).unavailable() && grant.status == 200 && pause(lease, time.Second) {
+		for call(lease, "DELETE", url, nil).failed() && grant.status == 200 && pause(lease, time.Second) {
 		}
 	}()
 	for ; grant.status != 200; grant = call(ctx, "PUT", url, body) {
@@ -85,10 +90,14 @@ func withLock(ctx context.Context, name string, work func(context.Context, int64
 	defer stop(nil)
 	lose := func() { stop(fmt.Errorf("lost the lock %s", name)) }
 	expiry := time.AfterFunc(time.Until(grant.validUntil), lose)
+	// Cancelled work needs its lock until it has returned, so the renewals do not end with ctx.
+	working, returned := context.WithCancel(context.WithoutCancel(ctx))
+	defer returned()
 	go func() {
-		for pause(held, time.Second) {
-			if a := call(held, "POST", url+"/renew", nil); a.status == 410 {
+		for pause(working, time.Second) {
+			if a := call(working, "POST", url+"/renew", nil); a.status == 410 {
 				lose()
+				return
 			} else if a.status == 200 && expiry.Stop() {
 				expiry.Reset(time.Until(a.validUntil))
 			}

@@ -18,7 +18,7 @@ def blocks():
     return re.findall("```python\n(.*?)```", (ROOT / "docs/python.md").read_text(encoding="utf-8"), re.DOTALL)
 
 
-def prepare(language, folder):
+def prepare(language, folder, changes=None):
     """Returns a function that starts the first example of a language, for a URL."""
     for tool in TOOLS[language]:
         if not shutil.which(tool):
@@ -27,6 +27,10 @@ def prepare(language, folder):
         (folder / FILES[language]).write_text(blocks()[0])
     else:
         shutil.copy(ROOT / "examples/http" / FILES[language], folder)
+    for old, new in (changes or {}).items():
+        source = (folder / FILES[language]).read_text()
+        assert old in source
+        (folder / FILES[language]).write_text(source.replace(old, new))
     (folder / "job.sh").write_text(JOB)
     (folder / "job.sh").chmod(0o755)
     command = [TOOLS[language][0], FILES[language]]

@@ -4,10 +4,12 @@ import contextlib
 import http.client
 import http.server
 import json
+import signal
 import threading
 
 import claviger
 import pytest
+from examples import prepare
 from servers import LIMIT, until
 
 
@@ -99,3 +101,20 @@ def test_H11_the_id_of_a_request_is_never_in_its_url(server, name):
     with _gateway(server, lambda _, forward: forward(), inspect) as client, client.lock(name, ttl=3):
         until(lambda: "-/renew" in paths)
     assert set(paths) == {"-", "-/renew"} and server.is_free(name)
+
+
+def test_the_example_in_go_renews_for_cancelled_work_and_repeats_its_release(server, tmp_path):
+    calls, slow_to_stop = [], {"\t\treturn nil\n\t})": "\t\tfmt.Scanln()\n\t\treturn nil\n\t})"}
+    start = prepare("go", tmp_path, slow_to_stop)
+
+    def fail_the_first_release(_, forward):
+        return (500, b"") if calls[-1] == "DELETE" and calls.count("DELETE") == 1 else forward()
+
+    with _gateway(server, fail_the_first_release, lambda request: calls.append(request.command)) as client:
+        with start("http://{0.host}:{0.port}".format(client._contexts.settings.servers[0])) as process:
+            process.stdout.readline()
+            process.send_signal(signal.SIGINT)
+            before = calls.count("POST")
+            until(lambda: calls.count("POST") > before + 1)
+            process.communicate("\n", LIMIT)
+    assert calls.count("DELETE") == 2 and server.is_free("deploy")
