@@ -1,4 +1,5 @@
 // Starts and ends the worker thread of `worker.ts`, which all clients of the process share.
+import { getCACertificates } from 'node:tls';
 import threads, { type Worker } from 'node:worker_threads';
 import type { Cancellation } from './cancellation';
 import { type Instant, clearTimeout, setTimeout } from './clock';
@@ -8,15 +9,17 @@ import type { Renewable } from './renewal';
 import { FINISH_MS, IDLE_MS } from './times';
 import type { Connection } from './transport';
 import type { Validity } from './validity';
-import type { FinishOrder, KeepOrder } from './worker';
+import type { FinishOrder, KeepOrder, TrustOrder } from './worker';
 import { WORKER_SOURCE } from './worker-source';
 
 /** The thread loads none of the application's preloaded modules, and leaves its standard streams alone. */
-const OPTIONS = { eval: true, execArgv: [], env: {}, stdout: true, stderr: true, name: 'claviger' };
+const OPTIONS = { eval: true, execArgv: [], stdout: true, stderr: true, name: 'claviger' };
 
 let worker: Worker | undefined;
 let newest: { connection: Connection; batch: GrantBatch; worker: Worker | undefined } | undefined;
 let grants = 0;
+/** The default CAs that the worker has got. */
+let trusted: readonly string[] | undefined;
 let idleTimer: NodeJS.Timeout | undefined;
 
 /**
@@ -41,23 +44,38 @@ export function keepInBackground(
   if (joined) return joined;
   newest = { connection, batch: new GrantBatch(), worker: (worker ??= start()) };
   const validity = newest.batch.add(grant, sent, validMs) as Validity;
-  worker?.postMessage({ connection, batch: newest.batch.memory } satisfies KeepOrder);
+  post({ connection, batch: newest.batch.memory });
   return validity;
+}
+
+/** Each thread has default CAs of its own, which `--use-system-ca` or `tls.setDefaultCACertificates` may have changed here. */
+function post(order: KeepOrder | FinishOrder): void {
+  const { tls } = order.connection.credentials;
+  const authorities = tls && !tls.ca ? getCACertificates('default') : trusted;
+  if (authorities && authorities !== trusted) worker?.postMessage({ authorities } satisfies TrustOrder);
+  trusted = authorities;
+  worker?.postMessage(order);
 }
 
 /** Blocks until the worker has ended a job, and returns whether its success is recorded. */
 export function finishInBackground(order: Omit<FinishOrder, 'progress'>): boolean {
   if (!(worker ??= start())) return false;
   const progress = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
-  worker.postMessage({ ...order, progress });
+  post({ ...order, progress });
   Atomics.wait(progress, 1, 0, FINISH_MS);
   return Atomics.load(progress, 0) === 1;
 }
 
 function start(): Worker | undefined {
   try {
+    // Without this variable, the worker's list of CAs would always differ from that of this thread.
+    const env = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' };
     // Bundlers take the argument of `new Worker` for the name of a file.
-    const started = Reflect.construct(threads.Worker, [WORKER_SOURCE, OPTIONS]) as Worker;
+    const started = Reflect.construct(threads.Worker, [WORKER_SOURCE, { ...OPTIONS, env }]) as Worker;
+    trusted = undefined;
+    started.on('message', cause =>
+      warnOnce(`the worker thread cannot renew a lock for a blocked event loop: ${cause}`),
+    );
     started.on('error', failure => {
       if (worker === started) worker = undefined;
       warnOfFailure(failure);

@@ -23,6 +23,7 @@ export async function renew(
   { id, token, ttlMs }: Renewable,
   validity: Validity,
   cancel: Cancellation,
+  background = true,
 ): Promise<{ readonly loss?: string; readonly rejection?: string } | undefined> {
   const response = await transport
     .send({
@@ -32,7 +33,7 @@ export async function renew(
       lane: 'renewals',
       responseTimeoutMs: renewalTimeoutMs(ttlMs),
       failed: 'cannot renew',
-      background: true,
+      background,
       cancel,
     })
     .catch(ignore);

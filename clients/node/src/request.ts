@@ -42,6 +42,7 @@ export class LockRequest {
   #respondedAt = this.#began;
   /** Whether a server may know the request. */
   #isKnown = false;
+  #isCounted = true;
   #inFlight?: Promise<void>;
   #timer?: NodeJS.Timeout;
 
@@ -76,6 +77,12 @@ export class LockRequest {
   /** Returns the server's response, if it comes soon. An unused grant has no minimum hold time (S15). */
   release(unused: boolean): Promise<Response | undefined> {
     return this.#end(this.#delete(unused));
+  }
+
+  /** Lets the client close without this request. */
+  detach(): void {
+    if (this.#isCounted) this.context.requestEnded();
+    this.#isCounted = false;
   }
 
   get #leftMs(): number {
@@ -203,7 +210,7 @@ export class LockRequest {
   async #end<T>(ending: Promise<T>): Promise<T | undefined> {
     const result = await within(RELEASE_MS, ending, ITERATIONS_TO_CONNECT);
     this.context.waitQueues.get(this.spec.name)?.wakeHead();
-    this.context.requestEnded();
+    this.detach();
     return result;
   }
 

@@ -1,4 +1,5 @@
 // The worker thread. It makes the calls that the application's thread cannot make, because that is blocked or exits.
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { parentPort } from 'node:worker_threads';
 import { Cancellation, ignore, sleep } from './cancellation';
 import { steady } from './clock';
@@ -26,6 +27,11 @@ export interface FinishOrder {
   readonly progress: Int32Array;
 }
 
+/** Has the default CAs of the application's thread. */
+export interface TrustOrder {
+  readonly authorities: readonly string[];
+}
+
 interface KeptGrant {
   readonly connection: Connection;
   readonly grant: Renewable;
@@ -33,6 +39,8 @@ interface KeptGrant {
   readonly ended: Cancellation;
   /** No renewal begins before this time. */
   notBefore: number;
+  /** The cause of failure that the application knows. */
+  reported?: string;
 }
 
 const batches = new Map<GrantBatch, Connection>();
@@ -40,11 +48,17 @@ const kept = new Set<KeptGrant>();
 /** The transports of the kept grants, by their connection as JSON. */
 const transports = new Map<string, Transport>();
 
-parentPort?.on('message', (order: KeepOrder | FinishOrder) => {
+parentPort?.on('message', (order: KeepOrder | FinishOrder | TrustOrder) => {
+  if ('authorities' in order) return trust(order.authorities);
   if ('run' in order) return void finish(order);
   batches.set(new GrantBatch(order.batch), order.connection);
   if (batches.size + kept.size === 1) void watch();
 });
+
+/** With `--use-openssl-ca`, both threads also trust CAs that the list lacks, so an equal list must change nothing. */
+function trust(authorities: readonly string[]): void {
+  if (authorities.join() !== getCACertificates('default').join()) setDefaultCACertificates(authorities);
+}
 
 /** Polls, so that a release costs the application no message. */
 async function watch(): Promise<void> {
@@ -61,6 +75,9 @@ async function watch(): Promise<void> {
         kept.delete(each);
       } else if (each.validity.ageMs >= takeoverMs(each.grant.ttlMs) && steady() >= each.notBefore) {
         void takeOver(each);
+      } else if (each.notBefore === Infinity) {
+        // The retries of a renewal can outlast the grant.
+        report(each, transportOf(each.connection).health.failureReason);
       }
     }
   }
@@ -72,8 +89,14 @@ async function watch(): Promise<void> {
 async function takeOver(each: KeptGrant): Promise<void> {
   const { connection, grant } = each;
   each.notBefore = Infinity;
-  const result = await renew(transportOf(connection), grant, each.validity, each.ended);
+  const transport = transportOf(connection);
+  const result = await renew(transport, grant, each.validity, each.ended);
+  report(each, result ? result.rejection : transport.health.failureReason);
   if (!result?.loss) each.notBefore = steady() + renewalIntervalMs(grant.ttlMs) / 4;
+}
+
+function report(each: KeptGrant, cause: string | undefined): void {
+  if (cause && cause !== each.reported && !each.validity.hasEnded) parentPort?.postMessage((each.reported = cause));
 }
 
 async function finish({ connection, grant, run, summary, progress }: FinishOrder): Promise<void> {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { outputOf, program } from './programs.mjs';
-import { folder, freePort, server, test, until } from './servers.mjs';
+import { command, folder, freePort, serve, server, test, until } from './servers.mjs';
 
 test('S7 each kind of holder keeps its lock while execSync outlasts its ttl', async ({ name }) => {
   const code = `const { execSync } = await import('node:child_process');
@@ -56,7 +56,26 @@ test('S7 a blocked holder without a server finds its loss by the clock', async (
   const url = await gateway(({ url }, forward) => (url.endsWith('/renew') ? { status: 503 } : forward()));
   const code = `await assert.rejects(client.withLock(name, lease => { while (lease.valid) block(20); }, { ttlMs: 3000 }),
     /no renewal was confirmed/);`;
-  await outputOf(program(name, code, { env: { CLAVIGER_URL: url } }));
+  assert.match(
+    await outputOf(program(name, code, { env: { CLAVIGER_URL: url } })),
+    /ClavigerWarning: the worker thread cannot renew .*503/,
+  );
+});
+
+test("S7 the worker trusts the CAs of the application's thread", async ({ t, name }) => {
+  const dir = folder();
+  await command('certs', 'init', '--dir', dir, '127.0.0.1');
+  const secure = await serve(`--tls-cert=${dir}/server.pem`, `--tls-key=${dir}/server-key.pem`);
+  t.after(secure.kill);
+  const code = key => `await client.withLock(name + '${key}', () => block(5000), { ttlMs: 4000 });`;
+  const env = { CLAVIGER_URL: secure.url.replace('http', 'https') };
+  const first = `(await import('node:tls')).setDefaultCACertificates([(await import('node:fs')).readFileSync('${dir}/ca.pem')]);`;
+  const children = [
+    program(name, code('system'), { env: { ...env, SSL_CERT_FILE: `${dir}/ca.pem` }, options: ['--use-system-ca'] }),
+    program(name, code('openssl'), { env: { ...env, SSL_CERT_FILE: `${dir}/ca.pem` }, options: ['--use-openssl-ca'] }),
+    program(name, code('set'), { env, first }),
+  ];
+  assert.deepEqual(await Promise.all(children.map(outputOf)), ['', '', '']);
 });
 
 test('S7 a paused process is invalid at once, and its end spares the next holder', async ({ client, name }) => {

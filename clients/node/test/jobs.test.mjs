@@ -69,8 +69,8 @@ test('O2 O6 O10 failures use up the attempts, until the run is forgotten', async
     /is running/,
   );
   await assert.rejects(
-    job.run(() => (function* () {})()),
-    /has not run/,
+    job.run(() => JSON.parse('{')),
+    SyntaxError,
   );
   await assert.rejects(
     client.once(name, 'v1', { atMostMs: 2000 }).run(({ signal }) => aborted(signal)),

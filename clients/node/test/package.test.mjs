@@ -41,7 +41,7 @@ test('a tarball installs outside the checkout, for require, import and strict Ty
   const expected = {
     lock: /^paying with token \d+$/,
     kinds: /^working on gpu0$/m,
-    transaction: /^BEGIN\nUPDATE .*\nCOMMIT$/,
+    transaction: /^BEGIN\nCALL .*\nCOMMIT$/,
     once: /^migrating, attempt 1$/m,
     watch: /^config\/mode quiet$/,
   };
@@ -76,7 +76,7 @@ test('bundles run without the package, and their errors keep their names and the
     client.withLock(name, () => client.acquire(name, { timeoutMs: 1 }))
       .catch(error => console.log(error.name, error instanceof Busy, error.stack.split(':')[0]))
       .then(() => client.withLock(name, () => client.acquire(name)).catch(error => console.log(error.code)))
-      .then(() => client.acquire('orders/\${id}').catch(error => console.log(error.name)))
+      .then(() => client.once('orders/\${id}', 'v1')).catch(error => console.log(error.name))
       .then(() => client.once(name, process.argv[2]).run(() => process.exit(0)));`;
   for (const [format, minify] of ['esm', 'cjs'].flatMap(each => [
     [each, false],
@@ -155,4 +155,14 @@ test("the guide's leader stops at once, saves and releases", async () => {
   assert.equal((await leader.ended)[0], 0, leader.output);
   assert.match(leader.output, /saving the position\n.*the client was closed\n$/);
   await server.has('leader', 'holders', 0);
+});
+
+test("the guide's server for tests starts on a free port, and ends with its test", async () => {
+  const code = `${examples['test-server.mjs']}
+    const client = (await import('claviger')).connect();
+    console.log(await client.withLock('a', lease => lease.valid));
+    await client.close();
+    server.kill();`;
+  const env = { PATH: `${process.env.DIST}/bin:${process.env.PATH}`, HOME: folder() };
+  assert.equal(await run(process.execPath, ['--input-type=module', '-e', code], { env }), 'true');
 });

@@ -120,3 +120,19 @@ test('O42 a response keeps no lock for a client that has gone', async ({ client,
   await once(response, 'close');
   assert.equal(await client.withLock(name, () => response.end('paid')), response);
 });
+
+test('E6 a job whose value was refused is not repeated until it is forgotten', async ({ client, name }) => {
+  const job = client.once(name, 'k');
+  await assert.rejects(
+    job.run(() => ({ subscribe() {}, pipe() {} })),
+    { name: 'TypeError', message: /forget\(\)/ },
+  );
+  await assert.rejects(job.run(assert.fail), { name: 'AttemptsExhaustedError' });
+  await job.forget();
+  await assert.rejects(
+    job.run(() => (function* () {})()),
+    /may not have run/,
+  );
+  await job.forget();
+  assert((await job.run(() => {})).ran);
+});
