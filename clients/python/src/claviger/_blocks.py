@@ -14,6 +14,7 @@ Code that calls `__enter__` and `__exit__` by hand has no such function. `LooseB
 from __future__ import annotations
 
 import functools
+import inspect
 import opcode
 import sys
 import threading
@@ -174,6 +175,20 @@ class LooseBlocks:
         for block in self._open.copy():
             if not block.is_counted and block.count():
                 return
+
+
+def is_for_a_statement(frame: FrameType) -> bool:
+    """Returns whether a frame serves a `with` statement or an ExitStack: as `__enter__`, or as the generator of one."""
+    caller = frame
+    while caller.f_back is not None and (caller.f_code.co_name in _WRAPPERS or _is_generator(caller)):
+        if caller.f_code.co_name not in _WRAPPERS and caller.f_back.f_code.co_name not in _WRAPPERS:
+            return False
+        caller = caller.f_back
+    return caller is not frame and (_enters_a_statement(caller) or _exit_stack(caller) is not None)
+
+
+def _is_generator(frame: FrameType) -> bool:
+    return bool(frame.f_code.co_flags & (inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR))
 
 
 def _exit_stack(frame: FrameType) -> FrameType | None:

@@ -3,16 +3,30 @@
 from __future__ import annotations
 
 import asyncio
+import contextvars
+import functools
 import inspect
 import weakref
 from types import CodeType, FrameType
 from typing import NamedTuple
 
+from ._blocks import is_for_a_statement
 from ._claim import Claim
+from ._clock import steady
 from ._future import caller
 from ._lease import Lease
 
 _GENERATOR = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
+
+
+class _Requester(weakref.ref[object]):
+    def __reduce__(self) -> tuple[type[None], tuple[()]]:
+        """A program may send the values of its context to another process."""
+        return type(None), ()
+
+
+_requester: contextvars.ContextVar[_Requester | None] = contextvars.ContextVar("claviger.requester", default=None)
+"""The last caller of `acquire` in a context. A thread of `asyncio.to_thread` sees that of its task, and not its own."""
 
 
 class _HeldLease(NamedTuple):
@@ -31,21 +45,35 @@ class Holders:
     def __init__(self) -> None:
         self._by_caller: weakref.WeakKeyDictionary[object, list[_HeldLease]] = weakref.WeakKeyDictionary()
         self._generators: dict[Claim, FrameType] = {}
+        self._unreleased: set[Claim] = set()
+        self._failed_at = 0.0
 
     def __reduce__(self) -> tuple[type[Holders], tuple[()]]:
         return Holders, ()
+
+    def note_request(self) -> None:
+        _requester.set(_Requester(me := caller()))
+        self._by_caller.setdefault(me, [])
+
+    def note_failure(self) -> None:
+        self._failed_at = steady()
 
     def add(self, claim: Claim, lease: Lease, frame: FrameType) -> None:
         me, frame = caller(), _application_frame(frame)
         is_kept, holders, owner = weakref.ref(lease), weakref.ref(self), weakref.ref(me)
         claim.has_running_owner = lambda: _is_running(owner())
         claim.is_reachable = lambda: is_kept() is not None or (holders() is not None and _is_running(owner()))
-        self._by_caller[me] = [*self._of(me), _HeldLease(claim, is_kept, (id(frame), frame.f_code))]
+        earlier = [each for each in self._of(me) if not (each.claim.expires and each.claim.is_ending)]
+        self._by_caller[me] = [*earlier, _HeldLease(claim, is_kept, (id(frame), frame.f_code))]
+        self._unreleased.add(claim)
+        claim.ended.then(functools.partial(self._unreleased.discard, claim))
+        if is_for_a_statement(frame):
+            claim.needs_its_owner = lambda: True
+        elif not frame.f_code.co_flags & _GENERATOR:
+            claim.needs_its_owner = lambda: is_kept() is None
         if frame.f_code.co_flags & _GENERATOR:
             self._generators[claim] = frame
             claim.ended.then(lambda: (alive := holders()) and alive._generators.pop(claim, None))
-        else:
-            claim.needs_its_owner = lambda: is_kept() is None
 
     def find(self, frame: FrameType) -> Claim | None:
         """Returns the caller's newest lease. One that the calling function has acquired comes first."""
@@ -56,7 +84,16 @@ class Holders:
                 return claims[-1]
             own = [each for each in own if each.function == function or not each.function[1].co_flags & _GENERATOR]
         own = [each for each in own if each.function == function] or own
-        return own[-1].claim if own else None
+        return own[-1].claim if own else self._handed_over()
+
+    def _handed_over(self) -> Claim | None:
+        """Returns the lease of another thread or task, unless the caller may be releasing twice, or after a failure."""
+        requester = (reference := _requester.get()) and reference()
+        if requester is not None and requester in self._by_caller:
+            claims = [each.claim for each in self._of(requester)]
+        else:
+            claims = [each for each in self._unreleased.copy() if not each.is_released]
+        return claims[0] if len(claims) == 1 and claims[0].began > self._failed_at and claims[0] not in self._generators else None
 
     def _of(self, owner: object) -> list[_HeldLease]:
         return [each for each in self._by_caller.get(owner, ()) if not each.claim.is_released]

@@ -152,7 +152,7 @@ class MemoryBackend:
                 others, now = self._settle(request.fields["name"]), self._now()
                 if request.token and (call.method != "GET" or now >= until):
                     seconds = 0.98 * request.fields["ttl_seconds"]
-                    return Result(200, {"state": "held", "token": request.token, "valid_seconds": seconds})
+                    return Result(200, {"state": "held", "token": request.token, "valid_seconds": seconds}, valid_from=Instant.now())
                 if now >= until:
                     return QUEUED
                 wakes = min([until, *(each.kept_until for each in others if each.has_ended)])

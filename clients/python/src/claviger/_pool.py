@@ -13,7 +13,7 @@ import urllib.parse
 from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple, cast
 
-from . import _arguments, _native
+from . import _arguments, _holds, _native, _transactions
 from ._claim import Claim
 from ._clock import steady
 from ._errors import ClavigerError, ConflictError, LockBusyError, LockLostError, RejectedError
@@ -62,9 +62,13 @@ class Pool(Lockable[PoolLease]):
         return self._items
 
     def _request(self, context: ProcessContext, timeout: float, retry_timeout: float) -> Claim:
+        if timeout == math.inf and self._spec.until == "commit" and _transactions.can_deadlock(is_keepable=True):
+            timeout = _holds.MAX_WAIT
         return _PoolRequest(context, self._spec, self._items, timeout, retry_timeout)
 
     def _handle(self, claim: Claim) -> PoolLease:
+        if self._spec.until == "commit":
+            _transactions.protect(claim, claim, always=True)
         return PoolLease(claim)
 
 
@@ -95,7 +99,7 @@ class _PoolRequest(Claim):
         self, context: ProcessContext, spec: LockSpec, items: tuple[str, ...], timeout: float, retry_timeout: float
     ) -> None:
         super().__init__(context)
-        self.name = spec.name
+        self.name, self.expires = spec.name, spec.until == "ttl"
         self._spec, self._items, self._timeout, self._retry_timeout = spec, items, timeout, retry_timeout
         self._deadline = steady() + context.clock_offset() + timeout
         self._record = _PoolRecord(RecordStore(context.transport, timeout or retry_timeout), spec.name, items)
@@ -115,6 +119,10 @@ class _PoolRequest(Claim):
 
     def refuse(self) -> None:
         self._fail(withdrawn(self._spec.name))
+
+    def renew(self) -> None:
+        """The client renews the permit by itself, for as long as the item lasts."""
+        cast("LockRequest", self._item_request).renew()
 
     def end(self, unused: bool = False) -> None:
         with self._mutex:
@@ -185,7 +193,7 @@ class _PoolRequest(Claim):
             name = f"{self._spec.name}/.item/{item.replace('%', '%25').replace('/', '%2F')}"
             retry_timeout = self._retry_timeout if self._timeout < math.inf else math.inf
             request = LockRequest(
-                self.context, LockSpec(name, self._spec.ttl, more, self._spec.at_most), 0, retry_timeout
+                self.context, LockSpec(name, self._spec.ttl, more, self._spec.at_most, self._spec.until), 0, retry_timeout
             )
             request.parent = self
             with self._mutex:
@@ -206,6 +214,7 @@ class _PoolRequest(Claim):
 
     def _deliver(self, item: str, request: LockRequest) -> None:
         self.item, self.name, self.token, self.validity = item, request.name, request.token, request.validity
+        self.granted_at = request.granted_at
         request.is_reachable = lambda: self.is_reachable()
         self._permit.validity.signal.then(self._permit_is_lost)
         # The next caller can have the permit now. It waits until an item is free.

@@ -81,7 +81,7 @@ class Shutdown:
 
     def _is_running(self, claim: Claim) -> bool:
         is_held = claim.decided.has_succeeded and not claim.is_ending and claim.validity.held() > 0
-        return is_held and claim not in self._given_up and claim.is_reachable()
+        return is_held and claim not in self._given_up and claim.is_reachable() and not claim.is_left_to_expire
 
     def _is_in_use(self, claim: Claim) -> bool:
         """A grant that only waits for a commit has no work that could stop."""

@@ -60,10 +60,17 @@ class MemoryServer:
         """Moves the clock forward, which also runs by itself.
 
         That ends the `ttl` of records, `at_least`, `at_most`, the `timeout` of waiting calls, and the periods of
-        `once_per`. Held locks stay held, because their clients renew them.
+        `once_per`. Held locks stay held, because their clients renew them. One with `until="ttl"` expires.
         """
-        self._memory.advance(_arguments.seconds("seconds", seconds))
-        for request in self._requests():
+        passed, requests = _arguments.seconds("seconds", seconds), self._requests()
+        expiring = [each for each in requests if each.expires and each.decided.has_succeeded]
+        self._memory.advance(passed)
+        for request in expiring:
+            request.validity.pass_time(passed)
+            if request.validity.age >= request.spec.ttl:
+                request.submit(request.root.end)
+                request.root.ended.wait(RELEASE_TIMEOUT)
+        for request in requests:
             request.submit(request.check_deadline)
 
     def lose(self, lock: str | Lease) -> None:

@@ -49,13 +49,15 @@ def test_a_template_refuses_an_argument_that_differs_in_each_process():
 ACCOUNT = "account/{account_id}"
 
 
-def test_a_field_that_nothing_fills_is_refused_but_data_can_have_braces():
+def test_O44_a_job_or_a_decorator_with_a_field_that_nothing_fills_is_refused_but_data_can_have_braces():
     client, brace = MemoryServer().connect(), "{"
+    with client.lock(ACCOUNT) as lease, client.pool("{order.id:05d}", ["a"]):
+        assert lease.name == ACCOUNT
     for describe in (
-        *(lambda: client.lock("account/{account_id}"), lambda: client.pool("{order.id:05d}", ["a"]), lambda: client.once("a/{}", "v1")),
-        *(lambda: client.lock(ACCOUNT), lambda: client.lock("${tenant:-a b}"), lambda: client.lock(brace + "id}")(lambda id: None)),
+        *(lambda: client.once("a/{}", "v1"), lambda: client.once_per(ACCOUNT, "day"), lambda: client.once("${tenant:-a b}", "v1")),
+        lambda: client.lock(brace + "id}")(lambda id: None),
     ):
-        with pytest.raises(ValueError, match="would share one lock"):
+        with pytest.raises(ValueError, match="would share one (lock|job)"):
             describe()
     assert client.lock(f"search/${brace}x}}")(lambda: True)()
     assert client.lock("{user}", template=False)(lambda user: True)(7)
@@ -63,17 +65,25 @@ def test_a_field_that_nothing_fills_is_refused_but_data_can_have_braces():
 
 
 def test_a_lock_above_a_decorator_that_keeps_the_function_is_refused():
-    class Task:
+    registry = []
+
+    class Breaker:
         def __init__(self, function):
             self.function = function
 
         def __call__(self):
             return self.function()
 
-        def send(self):
+        def reset(self):
             pass
 
+    class Task(Breaker):
+        def __init__(self, function):
+            super().__init__(function)
+            registry.append(self)
+
     def register(function):
+        registry.append(function)
         return function
 
     def mark(function):
@@ -95,7 +105,7 @@ def test_a_lock_above_a_decorator_that_keeps_the_function_is_refused():
 
         with warnings.catch_warnings():
             warnings.simplefilter("error")
-            for below in mark, wrap, functools.cache, functools.partial, lock:
+            for below in mark, wrap, functools.cache, functools.partial, lock, Breaker, lambda switched_off: switched_off:
 
                 @decorator
                 @below

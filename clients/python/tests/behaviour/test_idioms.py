@@ -58,8 +58,6 @@ def test_release_is_for_the_thread_or_task_that_has_acquired(client, name, threa
 
     async def main():
         await lock.acquire_async()
-        with pytest.raises(RuntimeError):
-            await asyncio.ensure_future(lock.release_async())
         await lock.release_async()
         return await lock.locked_async()
 

@@ -86,15 +86,15 @@ def test_O4_a_task_that_lost_its_lock_records_no_success(client, server, name):
     assert client.once(name, "v1").run(lambda attempt: str(attempt.number)).text == "2"
 
 
-def test_a_task_that_has_not_done_its_work_is_no_success(client, name):
+def test_a_task_that_cannot_do_its_work_uses_no_attempt(client, name):
     async def task(attempt):
         return str(attempt.number)
 
     job = client.once(name, "v1")
-    for wrong in (task, lambda: None, None, lambda attempt: (step for step in "ab")):
+    for wrong in (task, lambda: None, None):
         with pytest.raises(TypeError):
             job.run(wrong)
-    assert asyncio.run(job.run_async(task)).text == "2"
+    assert asyncio.run(job.run_async(task)).text == "1"
 
 
 def test_an_oversized_result_does_not_repeat_the_job(client, name):

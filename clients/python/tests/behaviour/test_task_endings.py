@@ -177,3 +177,40 @@ def test_a_tuple_with_an_awaitable_row_is_a_success_but_not_one_with_a_coroutine
     with pytest.raises(TypeError, match="coroutine"):
         run(client.once("seed", "2"), lambda attempt: (coroutine, True))
     coroutine.close()
+
+
+def test_E6_finished_work_is_a_success(memory, run):
+    class Row:
+        def __await__(self):
+            return self
+            yield
+
+    generator, coroutine = (each for each in "ab"), asyncio.sleep(0)
+    list(generator), asyncio.run(coroutine)
+    for key, value in enumerate([Row(), generator, coroutine]):
+        assert run(memory.connect().once("seed", str(key)), lambda _, value=value: value).ran
+
+
+def test_E6_a_coroutine_awaits_the_work_that_its_task_returns(job):
+    async def fail():
+        raise KeyError
+
+    async def task(attempt):
+        return fail() if attempt.number == 1 else asyncio.sleep(0, "done")
+
+    with pytest.raises(KeyError):
+        asyncio.run(job.run_async(task))
+    assert asyncio.run(job.run_async(task)).text == "done"
+
+
+def test_E6_a_job_whose_value_was_refused_is_not_repeated_until_it_is_forgotten(job, run):
+    def generator_function(_):
+        yield
+
+    with pytest.raises(TypeError, match="generator function"):
+        job.run(generator_function)
+    with pytest.raises(TypeError, match=r"forget\(\)"):
+        run(job, lambda attempt: generator_function(attempt))
+    with pytest.raises(claviger.AttemptsExhaustedError):
+        run(job, pytest.fail)
+    assert job.forget() and run(job, lambda _: None).ran

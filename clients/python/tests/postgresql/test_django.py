@@ -310,9 +310,22 @@ class WithDatabase(TestCase):
         assert decorated() and client.once("paid", "v1").run(with_receipt(lambda _: "yes")).text == "yes"
         with transaction.atomic(), self.assertRaises(transaction.TransactionManagementError):
             client.once("in a transaction", "v1").run(print)
-        with transaction.atomic():
-            client.lock("plain").acquire().release()
-        assert not memory_server().is_held("plain")  # The transaction of a test never commits.
+        with self.captureOnCommitCallbacks() as callbacks:
+            for rolls_back in False, True:
+                with transaction.atomic():
+                    client.lock("short").acquire().release()
+                    with client.lock("plain", timeout=0):
+                        transaction.get_connection().cursor().execute("SELECT 1")
+                    assert memory_server().is_held("plain") and not memory_server().is_held("short")
+                    transaction.set_rollback(rolls_back)
+                assert not memory_server().is_held("plain")  # The transaction of the test itself never commits.
+        assert callbacks == []
+        with self.assertRaisesMessage(ValueError, "CLAVIGER_SESSION_TTL"):
+            client.lock("long", ttl=600).acquire()
+        with self.settings(CLAVIGER_SESSION_TTL=600):
+            client.lock("long", ttl=600).acquire()
+        with self.settings(CLAVIGER_SESSION_TTL=10), self.assertRaisesMessage(ValueError, "at most 10 s"):
+            client.lock("never renewed", ttl=20, until="ttl").acquire()
 
     test_second = test_first
 

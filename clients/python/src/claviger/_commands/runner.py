@@ -105,7 +105,7 @@ class CommandRunner:
             has_existed = _records.run(self._client._contexts, functools.partial(jobs.forget_all, name=name))
         else:
             # An earlier release may have stored a name or a key that `Client.once` refuses.
-            has_existed = Once(self._client.lock(name, template=False), self._client._contexts, key, 1).forget()
+            has_existed = Once(self._client.lock(name), self._client._contexts, key, 1).forget()
             self._forget_attempts(name, key)  # Also without a run, because an older client leaves them.
         what = repr(name) if key is None else f"{name!r} with the key {key!r}"
         if not has_existed:

@@ -63,7 +63,7 @@ class _DjangoTask(TaskWithReceipt):
         try:
             with transaction.atomic(self._alias, durable=True), self._refusing_other_writes():
                 try:
-                    value = self._work(attempt)
+                    value = _task_endings.settled(self._work(attempt))
                 except SystemExit as failure:
                     if not _task_endings.is_chosen_exit(failure, attempt.lease._claim):
                         raise

@@ -37,7 +37,9 @@ from ._descendants import Descendants
 from ._signals import SignalWatch, Stopped
 
 _USAGE, _NOT_RECORDED, _EXHAUSTED, _LOST, _NOT_GRANTED, _TIME_LIMIT, _UNAVAILABLE, _NOT_FOUND = 2, 120, 121, 122, 123, 124, 125, 127
-_STATUSES = """Exit status: that of COMMAND, or 120 success not recorded, 121 no attempt left, 122 lock lost, 123 not granted,
+_STATUSES = """After the loss of the lock, --at-most or SIGTERM, COMMAND is interrupted as by Ctrl-C, and its run has failed. On
+Linux, the programs that it has started are then stopped too. Otherwise the lock ends with COMMAND, so let it wait for them.
+Exit status: that of COMMAND, or 120 success not recorded, 121 no attempt left, 122 lock lost, 123 not granted,
 124 stopped by --at-most, 125 no database or server, 127 COMMAND not found."""
 # The options that only some kinds of runs have, by the options that choose those kinds.
 _NEEDS = {
