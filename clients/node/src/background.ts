@@ -71,7 +71,7 @@ function start(): Worker | undefined {
     // Without this variable, the worker's list of CAs would always differ from that of this thread.
     const env = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' };
     // Bundlers take the argument of `new Worker` for the name of a file.
-    const started = Reflect.construct(threads.Worker, [WORKER_SOURCE, { ...OPTIONS, env }]) as Worker;
+    const started = Reflect.construct(threads.Worker, [WORKER_SOURCE, { ...OPTIONS, env }]);
     trusted = undefined;
     started.on('message', cause =>
       warnOnce(`the worker thread cannot renew a lock for a blocked event loop: ${cause}`),
