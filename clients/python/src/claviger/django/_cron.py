@@ -4,6 +4,7 @@
 """
 
 import os
+import re
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -36,7 +37,12 @@ def zone_variable() -> tuple[str, str] | None:
         if value := os.environ.get(name):
             return name, value
     variables = _read(daemon.pid, "environ").split("\0") if daemon else []
-    return next((("The TZ of cron", each.removeprefix("TZ=") or "UTC") for each in variables if each.startswith("TZ=")), None)
+    zone = next((each.removeprefix("TZ=") for each in variables if each.startswith("TZ=")), None)
+    if zone is None:
+        return None
+    # The C library takes a zone that the host lacks for UTC.
+    is_missing = re.fullmatch(r"\w+/[^,]+", zone) and not Path("/usr/share/zoneinfo", zone).is_file()
+    return "The TZ of cron", "UTC" if is_missing or not zone else zone
 
 
 def _obeys_cron_tz(daemon: Daemon | None) -> bool:

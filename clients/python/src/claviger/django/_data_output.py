@@ -67,6 +67,9 @@ class _Process:
             return False
         return stat.S_ISREG(file.st_mode) and file.st_nlink > 0 and not self._flags(_OUTPUT) & os.O_APPEND
 
+    def is_shell(self) -> bool:
+        return re.fullmatch(_SHELLS, os.path.basename(self.link("exe"))) is not None
+
     def parent(self) -> _Process:
         return _Process(int(next(iter(status(self._folder)[1:2]), 0)))
 
@@ -99,7 +102,7 @@ def stop_readers_of_data() -> bool:
     of_cron = _command_of_line(own, cron) if cron else None
     first = of_cron or own
     caller = first.parent()
-    is_shell = re.fullmatch(_SHELLS, os.path.basename(caller.link("exe"))) is not None
+    is_shell = caller.is_shell()
     if own.replaces_file() and not has_errors:
         # Some shells become the last command of their line, so that cron is its parent.
         return (cron is not None and cron.pid == caller.pid) or (is_shell and _has_opened(caller, output))
@@ -122,7 +125,8 @@ def _command_of_line(own: _Process, cron: _cron.Daemon) -> _Process | None:
     command, arguments = own, sys.argv[1:]
     while command.pid != cron.line:
         parent = command.parent()
-        if not arguments or parent.words[-len(arguments) :] != arguments:
+        is_wrapper = arguments and parent.words[-len(arguments) :] == arguments and not parent.is_shell()
+        if not is_wrapper or parent.targets.get(_OUTPUT) != own.targets.get(_OUTPUT):
             return command if parent.pid == cron.line and _line_of(parent) else None
         command = parent
     return command

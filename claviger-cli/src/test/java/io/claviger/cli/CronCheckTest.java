@@ -145,6 +145,7 @@ class CronCheckTest {
             x | { head -5; cat >/dev/null; } && y                  ! false
             set +o pipefail; x | grep -q OK && y                   ! false
             ssh db 'ls | head' && rm $(ls -t | head -1)            ! false
+            yes n | head -2 | x && y                               ! false
             head -5 log | mail && grep -q OK log                   ! false
             """)
     void aHarmlessPipePasses(String command, boolean hasNote) throws Exception {

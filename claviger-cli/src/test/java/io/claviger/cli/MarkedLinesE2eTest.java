@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -103,6 +105,26 @@ class MarkedLinesE2eTest {
         Files.writeString(folder.resolve("guard"), "pgrep -fc " + folder.getFileName() + "/guard\n");
         String line = "sh " + folder + "/guard; yes | head -1 && echo next";
         assertThat(cron("claviger-sh", "once(a) " + line)).isEqualTo(type("/bin/sh", "-c", line));
+    }
+
+    @Test
+    void O50_theCommandThatAMessageOffersRunsTheLine() throws Exception {
+        JobLauncher.assumeLinuxWith("bash");
+        type(
+                "claviger",
+                "run",
+                "--once",
+                LocalDate.now(ZoneOffset.UTC).minusDays(1).toString(),
+                "a",
+                "--",
+                "true");
+        environment.put("TZ", "UTC");
+        String message = cron("claviger-sh", "once(a --once-per day --again) echo 'a row' >ran")
+                .out();
+
+        type("bash", "-c", message.replaceFirst("(?s).*scheduler's start: ", ""));
+
+        assertThat(folder.resolve("ran")).as(message).hasContent("a row");
     }
 
     @Test

@@ -167,10 +167,10 @@ final class RunChooser {
     /** The summary has no results, and it still names a run that was forgotten. So the record of the run decides. */
     private CompletableFuture<Choice> sharedOr(Choice mine, Optional<JobStartRecord> start) {
         return candidates()
-                .filter(run -> !facts.isOfSameCron(run.run())
-                        || run.occurrence().filter(own::hasScheduleOf).isEmpty())
                 .filter(run -> run.covers(own, now)
                         || start.filter(last -> comesBefore(run, last)).isPresent())
+                .filter(run ->
+                        run.occurrence().filter(own::hasScheduleOf).isEmpty() || !facts.isPreviousStart(run.run()))
                 .findFirst()
                 .flatMap(JobRunRecord::occurrence)
                 .map(other -> read(other.withRetention(own.retention()))

@@ -5,6 +5,7 @@ import io.claviger.cli.crontab.CronKind.Rule;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.process.CronProcess;
+import io.claviger.cli.process.HostLocalTimeReader;
 import io.claviger.cli.process.HostTimeZone;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,10 +113,11 @@ public record Cron(CronKind kind, Optional<CronProcess> process) {
      * @throws BadOptionException if the zone depends on a kind that is unknown
      */
     public CronZone zoneOf(CrontabLine line, Map<String, String> environment) {
-        // A TZ from the crontab or from /etc/environment reaches the line, but not the daemon.
-        boolean hasTzOfDaemon =
-                !line.variables().containsKey(TZ) && (kind.has(Rule.PASSES_OWN_VARIABLES) || kind == CronKind.UNKNOWN);
-        return zone(environment, process.flatMap(CronProcess::variables), hasTzOfDaemon);
+        // A TZ from the crontab reaches the line, but not the daemon.
+        return zone(
+                environment,
+                process.flatMap(CronProcess::variables),
+                !line.variables().containsKey(TZ));
     }
 
     /**
@@ -125,9 +127,11 @@ public record Cron(CronKind kind, Optional<CronProcess> process) {
      * @throws BadOptionException if the zone depends on a kind that is unknown
      */
     public CronZone zoneOfCommand(Map<String, String> environment) {
+        String own = environment.get(TZ);
         return zone(
                 environment,
-                process.filter(daemon -> daemon.variableOfLine(TZ).equals(Optional.ofNullable(environment.get(TZ))))
+                process.filter(daemon ->
+                                own == null || daemon.variableOfLine(TZ).equals(Optional.of(own)))
                         .flatMap(CronProcess::variables),
                 /* countsOwnTz= */ true);
     }
@@ -142,12 +146,8 @@ public record Cron(CronKind kind, Optional<CronProcess> process) {
         if (named.isPresent()) {
             return new CronZone(named.get(), "from " + ZONE_VARIABLE);
         }
-        CronZone zone = ofDaemon.isPresent()
-                ? zoneIn(ofDaemon.get(), "from the TZ of " + kind.title(), "of this host")
-                : zoneIn(
-                        countsOwnTz ? environment : Map.of(),
-                        "from TZ",
-                        countsOwnTz ? "of this host" : "of this host (the TZ of " + kind.title() + " is not known)");
+        CronZone zone = ofDaemon.map(this::zoneOfDaemon)
+                .orElseGet(() -> zoneIn(countsOwnTz ? environment : Map.of(), "from TZ"));
         if (ofCrontab.isEmpty() || kind != CronKind.UNKNOWN) {
             return zone;
         }
@@ -160,10 +160,18 @@ public record Cron(CronKind kind, Optional<CronProcess> process) {
                 + " to the zone in which the schedule starts");
     }
 
-    private static CronZone zoneIn(Map<String, String> variables, String source, String otherwise) {
+    private CronZone zoneOfDaemon(Map<String, String> variables) {
+        return HostLocalTimeReader.missingZone(variables)
+                .filter(_ -> !kind.has(Rule.MAY_BRING_ITS_ZONES))
+                .map(missing ->
+                        new CronZone("UTC", "because this host lacks the TZ of " + kind.title() + ", " + missing))
+                .orElseGet(() -> zoneIn(variables, "from the TZ of " + kind.title()));
+    }
+
+    private static CronZone zoneIn(Map<String, String> variables, String source) {
         String zone = variables.get(TZ);
         return zone == null
-                ? new CronZone(CronZone.OF_HOST, otherwise)
+                ? new CronZone(CronZone.OF_HOST, "of this host")
                 // An empty TZ means UTC.
                 : new CronZone(zone.isEmpty() ? "UTC" : zone, source);
     }

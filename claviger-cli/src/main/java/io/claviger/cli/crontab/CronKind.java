@@ -25,6 +25,7 @@ public enum CronKind {
             "",
             Rule.PASSES_OWN_VARIABLES,
             Rule.STAYS_IN_ITS_DIRECTORY,
+            Rule.MAY_BRING_ITS_ZONES,
             Rule.VARIABLES_COUNT_FOR_ALL_LINES,
             Rule.OBEYS_CRON_TZ,
             Rule.STEP_IS_NO_STAR),
@@ -48,6 +49,9 @@ public enum CronKind {
 
         /** {@code CRON_TZ} names the zone of the schedules. */
         OBEYS_CRON_TZ,
+
+        /** It may know a zone that the host lacks. The C library takes such a zone for UTC. */
+        MAY_BRING_ITS_ZONES,
 
         /** A line starts up to as many minutes late as {@code RANDOM_DELAY} says. */
         OBEYS_RANDOM_DELAY,

@@ -1,5 +1,6 @@
 package io.claviger.cli.crontab;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,9 @@ public record CrontabLine(
 
     /** {@code bin/claviger-sh} passes the command of a marked line in this variable. */
     private static final String COMMAND_VARIABLE = "_CLAVIGER_LINE";
+
+    /** The position of the line's own shell in the command that reads that variable. Its {@code $0} comes just before. */
+    private static final int SHELL_OF_LINE = 4;
 
     /** The longest command of a marked line. The system passes no argument of twice this length. */
     public static final int MAX_LENGTH = 64 * 1024;
@@ -50,6 +54,16 @@ public record CrontabLine(
     /** Returns whether a program with these variables was started for a marked line. */
     public static boolean isRunning(Map<String, String> environment) {
         return environment.containsKey(COMMAND_VARIABLE);
+    }
+
+    /** Returns the words after the {@code --} of {@code claviger run}, in a form that works without the variables of a mark. */
+    public static List<String> standalone(List<String> command, Map<String, String> environment) {
+        if (!isRunning(environment) || command.size() <= SHELL_OF_LINE) {
+            return command;
+        }
+        List<String> words = new ArrayList<>(command.subList(SHELL_OF_LINE, command.size()));
+        words.addAll(List.of("-c", environment.getOrDefault(COMMAND_VARIABLE, ""), command.get(SHELL_OF_LINE - 1)));
+        return words;
     }
 
     /** Returns the file of the line. */

@@ -76,9 +76,10 @@ public record CronProcess(long pid, String program, long line) {
         return ProcFsReader.variables(pid);
     }
 
-    /** Returns a variable that the daemon has given the line of this program. */
+    /** Returns a variable that the daemon has given the line of this program; empty also if its shell has become a command. */
     public Optional<String> variableOfLine(String name) {
-        return ProcFsReader.variable(line, name);
+        return ProcFsReader.variable(line, name)
+                .filter(_ -> ProcFsReader.arguments(line).indexOf("-c") == 1);
     }
 
     /** Returns a path that leads to the daemon's working directory, if this user may follow it. */

@@ -204,6 +204,10 @@ final class CronSchedule {
         return schedule;
     }
 
+    IntStream minutesOfDay() {
+        return minutesOfDay.stream();
+    }
+
     /** Returns this schedule as Kubernetes and croniter read it: a day with a step is no star there. */
     CronSchedule widest() {
         CronSchedule other = new CronSchedule(text, /* stepIsStar= */ false, Optional.empty());

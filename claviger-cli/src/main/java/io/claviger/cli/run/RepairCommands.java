@@ -1,5 +1,6 @@
 package io.claviger.cli.run;
 
+import io.claviger.cli.crontab.CrontabLine;
 import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.output.LockFormatter;
 import io.claviger.internal.text.SecretMasker;
@@ -38,7 +39,7 @@ record RepairCommands(RunOncePlan plan, Optional<String> url, List<String> argum
         arguments.subList(0, separator).stream()
                 .filter(word -> !word.matches("--again(=.*)?"))
                 .forEach(words::add);
-        words.addAll(arguments.subList(separator, arguments.size()));
+        words.addAll(commandAfter(separator));
         return "could mean two runs: " + LockFormatter.quoted(previousKey) + " has succeeded, and "
                 + LockFormatter.quoted(plan.key()) + " has no run yet. To repeat the first: " + runWithKey(previousKey)
                 + ". To make the second now, in place of the scheduler's start: "
@@ -61,10 +62,15 @@ record RepairCommands(RunOncePlan plan, Optional<String> url, List<String> argum
             }
         }
         words.addAll(words.indexOf("run") + 1, List.of("--once", key));
-        words.addAll(arguments.subList(separator, arguments.size()));
+        words.addAll(commandAfter(separator));
         return line(words)
                 .orElse("use the same command with --once " + ShellWords.word(key)
                         + " in place of --once-per and --tolerance");
+    }
+
+    private List<String> commandAfter(int separator) {
+        List<String> command = CrontabLine.standalone(arguments.subList(separator + 1, arguments.size()), environment);
+        return Stream.concat(Stream.of("--"), command.stream()).toList();
     }
 
     /** Returns empty if a word has a secret, because a pasted command would run with the mask in its place. */

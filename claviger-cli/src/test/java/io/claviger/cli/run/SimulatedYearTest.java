@@ -77,6 +77,7 @@ class SimulatedYearTest {
     private final NavigableMap<LocalDateTime, Integer> runs = new TreeMap<>();
     private final Set<LocalDateTime> refused = new TreeSet<>();
     private @Nullable Host lastRunner;
+    private boolean haveOneName;
 
     static LongStream seeds() {
         long first = Long.getLong("claviger.firstSeed", 1);
@@ -94,6 +95,7 @@ class SimulatedYearTest {
         Random random = new Random(new Random(seed).nextLong());
         List<Host> hosts = draw(random, /* isZoneNamed= */ true);
         int catchUp = random.nextInt(3);
+        haveOneName = seed % 2 == 1;
         for (Start start : withoutOutages(random)) {
             run(start, catchUp);
         }
@@ -233,9 +235,12 @@ class SimulatedYearTest {
                 .forEach(_ -> earlier.addFirst(read.before((earlier.isEmpty() ? own : earlier.getFirst()).start())));
         while (true) {
             // All records have the name of this machine, which therefore stands for the host of the last run.
-            String name = start.host().equals(lastRunner) ? ClientLabel.host() : "another host";
-            StartFacts facts =
-                    new StartFacts(List.copyOf(earlier), Optional.of(name), read.offSchedule(now, own, Duration.ZERO));
+            String name = haveOneName || start.host().equals(lastRunner) ? ClientLabel.host() : "another host";
+            StartFacts facts = new StartFacts(
+                    List.copyOf(earlier),
+                    Optional.of(new StartFacts.OwnCron(
+                            name, () -> read.before(own.start()).start())),
+                    read.offSchedule(now, own, Duration.ZERO));
             JobStart job = JobStart.beforeConnecting(
                     Optional.of(own), now, new JobStart.Caller(false, false, false, () -> false, _ -> {}));
             job.connect(Once.recurring(client, "job", _ -> own).withClock(Clock.fixed(now, ZoneOffset.UTC)), facts);

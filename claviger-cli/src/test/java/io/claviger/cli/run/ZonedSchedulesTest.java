@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -41,11 +42,21 @@ class ZonedSchedulesTest {
         assertThat(found.schedule()).isEqualTo(schedule);
     }
 
+    @Test
+    void O52_withShortGapsTheNextMinutesDoNotFit() {
+        ZonedSchedules often = schedules("*/2 9-17 * * *", "UTC", null);
+        Instant start = Instant.parse("2026-06-01T18:00:01Z");
+
+        assertThat(often.offSchedule(start, often.at(start), Duration.ZERO)).isPresent();
+    }
+
     /** In Berlin, 02:30 is 00:30 in UTC in June. On March 29, the clocks skip it, and on October 25, they repeat it. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             06-01T00:34:00 |      | PT0S  |
-            06-01T00:36:01 |      | PT0S  | 06-01T00:36
+            06-01T00:45:01 |      | PT0S  | 06-01T00:45
+            06-01T01:07:01 |      | PT0S  |
+            06-01T04:07:01 |      | PT0S  | 06-01T04:07
             06-01T06:29:58 |      | PT0S  | 06-01T06:30
             06-01T01:10:00 |      | PT45M |
             06-01T01:30:00 |      | PT45M | 06-01T01:30
