@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class CodecTest {
     private static final Origin ORIGIN = new Origin(Long.MIN_VALUE, 7, 8, -1);
 
-    private static final List<Command> ONE_OF_EACH = List.of(
+    static final List<Command> ONE_OF_EACH = List.of(
             new Command.OpenSession(-5, SessionKind.TIMED, Long.MAX_VALUE, key(1), "Zoë \uD83D\uDE00"),
             new Command.OpenSession(5, SessionKind.CONNECTION, 0, key(1), ""),
             new Command.AttachSession(1, key(2), 3),
@@ -63,6 +63,19 @@ class CodecTest {
     void everyCommandComesBack() {
         for (Command command : ONE_OF_EACH) {
             assertThat(CommandCodec.decode(CommandCodec.encode(command))).isEqualTo(command);
+        }
+    }
+
+    @Test
+    void anEventThatIsNotForClientsHasNoEncoding() {
+        for (Event event : List.of(
+                new Event.SessionOpened(1),
+                new Event.SessionAttached(1, 2),
+                new Event.SessionDetached(1),
+                new Event.Ticked(0),
+                new Event.MemoryLimited(1, 2))) {
+            assertThatThrownBy(() -> EventCodec.write(event, new ByteWriter()))
+                    .isInstanceOf(IllegalArgumentException.class);
         }
     }
 

@@ -47,6 +47,17 @@ class MemoryAdmissionTest {
     }
 
     @Test
+    void anEngineWithoutRoomRefusesOnlyTheCommandsThatStoreData() {
+        apply(new Command.LimitMemory(1, 1));
+
+        // The other commands that store data name a session that does not exist.
+        assertThat(CodecTest.ONE_OF_EACH)
+                .filteredOn(command -> !machine.hasRoomFor(command))
+                .isNotEmpty()
+                .hasOnlyElementsOfType(Command.OpenSession.class);
+    }
+
+    @Test
     void unacknowledgedRepliesOfOneAddressLeaveRoomForOthers() {
         int kept = 0;
         for (long session = 1; session <= 150; session++) {
