@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-import functools
 import inspect
 import weakref
 from types import CodeType, FrameType
@@ -12,7 +11,6 @@ from typing import NamedTuple
 
 from ._blocks import is_for_a_statement
 from ._claim import Claim
-from ._clock import steady
 from ._future import caller
 from ._lease import Lease
 
@@ -45,18 +43,12 @@ class Holders:
     def __init__(self) -> None:
         self._by_caller: weakref.WeakKeyDictionary[object, list[_HeldLease]] = weakref.WeakKeyDictionary()
         self._generators: dict[Claim, FrameType] = {}
-        self._unreleased: set[Claim] = set()
-        self._failed_at = 0.0
 
     def __reduce__(self) -> tuple[type[Holders], tuple[()]]:
         return Holders, ()
 
     def note_request(self) -> None:
-        _requester.set(_Requester(me := caller()))
-        self._by_caller.setdefault(me, [])
-
-    def note_failure(self) -> None:
-        self._failed_at = steady()
+        _requester.set(_Requester(caller()))
 
     def add(self, claim: Claim, lease: Lease, frame: FrameType) -> None:
         me, frame = caller(), _application_frame(frame)
@@ -65,8 +57,6 @@ class Holders:
         claim.is_reachable = lambda: is_kept() is not None or (holders() is not None and _is_running(owner()))
         earlier = [each for each in self._of(me) if not (each.claim.expires and each.claim.is_ending)]
         self._by_caller[me] = [*earlier, _HeldLease(claim, is_kept, (id(frame), frame.f_code))]
-        self._unreleased.add(claim)
-        claim.ended.then(functools.partial(self._unreleased.discard, claim))
         if is_for_a_statement(frame):
             claim.needs_its_owner = lambda: True
         elif not frame.f_code.co_flags & _GENERATOR:
@@ -87,13 +77,10 @@ class Holders:
         return own[-1].claim if own else self._handed_over()
 
     def _handed_over(self) -> Claim | None:
-        """Returns the lease of another thread or task, unless the caller may be releasing twice, or after a failure."""
+        """Returns the only lease of the thread or task whose context the caller has inherited. Any other may be in use."""
         requester = (reference := _requester.get()) and reference()
-        if requester is not None and requester in self._by_caller:
-            claims = [each.claim for each in self._of(requester)]
-        else:
-            claims = [each for each in self._unreleased.copy() if not each.is_released]
-        return claims[0] if len(claims) == 1 and claims[0].began > self._failed_at and claims[0] not in self._generators else None
+        claims = [] if requester is None else [each.claim for each in self._of(requester)]
+        return claims[0] if len(claims) == 1 and claims[0] not in self._generators else None
 
     def _of(self, owner: object) -> list[_HeldLease]:
         return [each for each in self._by_caller.get(owner, ()) if not each.claim.is_released]

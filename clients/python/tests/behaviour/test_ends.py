@@ -105,11 +105,8 @@ def test_E4_a_lease_ends_once_it_is_both_garbage_and_past_its_limit(client, serv
     until(lambda: server.is_free(name + "/slow"))
 
 
-def test_another_thread_or_task_releases_the_only_lease_of_a_lock(client, server, name, threads):
+def test_a_thread_or_task_releases_the_lease_of_the_task_that_has_started_it(client, server, name):
     lock, inside = client.lock(name), []
-    lock.acquire()
-    threads.submit(lock.release).result(LIMIT)
-    assert server.is_free(name)
 
     async def work(acquire, release):
         await acquire()
@@ -123,15 +120,11 @@ def test_another_thread_or_task_releases_the_only_lease_of_a_lock(client, server
         await work(lock.acquire_async, lambda: asyncio.to_thread(lock.release))
         await work(lock.acquire_async, lambda: asyncio.ensure_future(lock.release_async()))
 
-    async def in_threads():
-        await asyncio.gather(*(work(lambda: asyncio.to_thread(lock.acquire), lambda: asyncio.to_thread(lock.release)) for _ in range(4)))
-
     asyncio.run(main())
-    threads.submit(asyncio.run, in_threads()).result(LIMIT)
     assert server.is_free(name)
 
 
-def test_S1_a_second_release_and_one_after_a_failure_leave_the_next_holder_alone(client, server, name, threads):
+def test_S1_a_release_without_a_grant_leaves_the_holder_alone(client, server, name, threads):
     lock = client.lock(name)
     lock.acquire().release()
     other = threads.submit(lock.acquire).result(LIMIT)
@@ -145,6 +138,7 @@ def test_S1_a_second_release_and_one_after_a_failure_leave_the_next_holder_alone
             await asyncio.to_thread(lock.release)
 
     with concurrent.futures.ThreadPoolExecutor(1) as stranger:
+        assert isinstance(stranger.submit(lock.release).exception(LIMIT), RuntimeError)
         assert isinstance(stranger.submit(asyncio.run, failing()).exception(LIMIT), RuntimeError)
         limit = client.lock(name + "/limit", limit=2)
         leases = [limit.acquire(), limit.acquire(), other]

@@ -14,7 +14,7 @@ from fastapi import BackgroundTasks, Depends, FastAPI
 from servers import LIMIT
 from sqlalchemy import JSON, Column, DateTime, ForeignKey, Integer, Numeric, String, create_engine, event, func, select, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
-from sqlalchemy.orm import Session, declarative_base, joinedload, relationship, selectinload
+from sqlalchemy.orm import Session, declarative_base, joinedload, query_expression, relationship, selectinload, with_expression
 from support import MariaDb, Missing, temporary_folder
 
 Base = declarative_base()
@@ -24,6 +24,7 @@ class User(Base):
     __tablename__ = "corpus_user"
     id, credits, kind = Column(Integer, primary_key=True), Column(Integer, default=0), Column(String(9))
     price, seen, extra = Column(Numeric(6, 2)), Column(DateTime), Column(JSON)
+    computed = query_expression()
     orders = relationship("Order", back_populates="user")
     __mapper_args__ = {"polymorphic_on": kind, "polymorphic_identity": "user", "with_polymorphic": "*"}  # noqa: RUF012
 
@@ -94,8 +95,23 @@ QUERIES = {
     "query": lambda session: session.query(User).options(joinedload(User.orders)).filter_by(id=1).one(),
     "tuple": lambda session: session.execute(select(Order, User).join(Order.user)).first().User,
     "joined": lambda session: session.scalar(select(Order).options(joinedload(Order.user))).user,
+    "joined tuple": lambda session: session.execute(select(User, User.kind).filter_by(id=1).options(joinedload(User.orders))).unique().one().User,
+    "nested loaders": lambda session: session.scalar(select(Order).options(selectinload(Order.user).joinedload(User.orders))).user,
     "refresh": lambda session: [session.refresh(user := session.get(User, 1)), user][1],
 }
+
+
+def test_E5_a_reload_keeps_expressions_and_equal_values_and_needs_one_query(engine, lock):
+    with Session(engine) as session:
+        session.add_all(User(id=number, extra={"a": 1}) for number in range(10, 60))
+        session.commit()
+        users, sent = session.scalars(select(User).order_by(User.id)).all(), []
+        extra = users[-1].extra
+        event.listen(engine, "before_cursor_execute", lambda *arguments: sent.append(arguments))
+        with lock:
+            session.scalars(select(User).where(User.id >= 10).options(with_expression(User.computed, User.id + 1))).all()
+        assert (users[-1].computed, len(sent)) == (60, 2)
+        assert users[-1].extra is extra
 
 
 @pytest.mark.parametrize("query", QUERIES.values(), ids=QUERIES)
@@ -159,7 +175,7 @@ def test_E5_a_query_neither_drops_nor_excuses_an_unflushed_change(engine, lock):
         another_request_pays(engine)
         with lock:
             user.credits += 5
-            assert [query(session).credits for name, query in QUERIES.items() if name != "refresh"] == 4 * [5]
+            assert [query(session).credits for name, query in QUERIES.items() if name != "refresh"] == 6 * [5]
             assert (session.query(User.id, User.credits).filter_by(id=2).one().credits, session.query(User).count()) == (1, 2)
             with pytest.raises(claviger.RejectedError, match="would be lost"):
                 session.commit()
