@@ -111,7 +111,7 @@ class ScheduledStartsTest {
         public void limited() {}
 
         @Scheduled(cron = NIGHTLY, zone = "UTC")
-        @Locked(value = "{'patient'}", oncePer = "schedule", maxWait = "1m", outlastOutages = true)
+        @Locked(value = "{'patient'}", oncePer = "schedule", maxWait = "1m")
         public void patient() {
             beans.calls.incrementAndGet();
         }
