@@ -432,6 +432,22 @@ class IdempotentTest extends WithReceipts {
         public void run(int key, long cents, String note) {}
     }
 
+    static class Listener {
+        @Idempotent("a/{#key}")
+        public void run(int key, String payload, long offset) {}
+    }
+
+    @Test
+    void theErrorProposesNoRequestThatWouldRefuseADuplicate() {
+        bare.withBean(Listener.class)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasStackTraceContaining("the values that every duplicate repeats")
+                        .rootCause()
+                        .message()
+                        .doesNotContainPattern("\"[^\"]*#offset[^\" ]*\""));
+    }
+
     static class KeyInRequest {
         @Idempotent("a/{#visit.id}")
         public int run(Visit visit) {
@@ -469,9 +485,9 @@ class IdempotentTest extends WithReceipts {
                         Misspelled.class,
                         "no parameter #bod",
                         Uncompared.class,
-                        "Write request = \"{#cents, #note}\"",
+                        "another #cents or #note would",
                         KeyInRequest.class,
-                        "Write request = \"#visit\"",
+                        "another #visit would",
                         WithoutRequest.class,
                         "but there is none",
                         AlsoAJob.class,
