@@ -182,11 +182,12 @@ class TenantsTest {
     }
 
     @Test
-    void aJobIsRefusedAfterItsRequestHasReadAnEntity() {
-        assertThatThrownBy(() -> request(true, () -> {
+    void aJobRunsAfterItsRequestHasReadAnEntity() {
+        request(true, () -> {
             entities.find(Shop.Charge.class, 0L);
             return invoices.job(id, () -> {});
-        })).hasMessageContaining("spring.jpa.open-in-view=false");
+        });
+        assertChargedOnce("NORTH");
     }
 
     @Test

@@ -6,8 +6,10 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.LimitShares;
 import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.ThreadHolds;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.LockBackend;
+import io.claviger.spi.RunningTasks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -75,8 +77,12 @@ final class BackendLock extends AbstractDistributedLock implements DistributedSe
     CompletableFuture<Optional<Lease>> request(Optional<Duration> wait) {
         AcquireRequest request = new AcquireRequest(name(), permits, capacity, options, wait);
         Optional<String> error = isLimit ? backend.limitError(request) : Optional.empty();
-        return error.isPresent()
-                ? CompletableFuture.failedFuture(new RejectedException(error.get()))
+        if (error.isPresent()) {
+            return CompletableFuture.failedFuture(new RejectedException(error.get()));
+        }
+        // A task may need further locks to finish while its client closes.
+        return ThreadHolds.isEmpty()
+                ? RunningTasks.of(InstrumentedBackend.unwrap(backend)).request(() -> backend.acquire(request))
                 : backend.acquire(request);
     }
 

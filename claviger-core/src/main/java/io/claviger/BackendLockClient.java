@@ -1,9 +1,14 @@
 package io.claviger;
 
+import io.claviger.backend.LeaseWrapper;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.EngineLimits;
+import io.claviger.internal.holds.AcquiredLeases;
+import io.claviger.internal.holds.ThreadHolds;
 import io.claviger.kv.KeyValueStore;
+import io.claviger.spi.BackendLease;
 import io.claviger.spi.LockBackend;
+import io.claviger.spi.RunningTasks;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +53,12 @@ final class BackendLockClient implements LockClient {
 
     @Override
     public Lease adopt(String text) {
-        return UserCallbacks.join(backend.adopt(text));
+        Lease adopted = UserCallbacks.join(backend.adopt(text));
+        if (!(LeaseWrapper.innermost(adopted) instanceof BackendLease lease
+                && lease.grant().isManual())) {
+            AcquiredLeases.add(adopted);
+        }
+        return adopted;
     }
 
     @Override
@@ -102,7 +112,7 @@ final class BackendLockClient implements LockClient {
 
     @Override
     public void close() {
-        backend.close();
+        RunningTasks.of(InstrumentedBackend.unwrap(backend)).close(backend, ThreadHolds.leases());
     }
 
     private record ReadWriteLockPair(String name, DistributedLock readLock, DistributedLock writeLock)

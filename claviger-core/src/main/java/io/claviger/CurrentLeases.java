@@ -18,7 +18,7 @@ import java.util.Optional;
  * }
  * }</pre>
  *
- * <p>Fences also see an exclusive lease that is not manual in the thread whose blocking call has acquired it, until the lease is closed or first
+ * <p>Fences also see an exclusive lease that is not manual in the thread whose blocking call has acquired or adopted it, until the lease is closed or first
  * passed to this class. {@link #get} does not list such a lease. Other threads that the task starts or uses do not see its leases.
  */
 public final class CurrentLeases {

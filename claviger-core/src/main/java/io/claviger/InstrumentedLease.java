@@ -1,6 +1,7 @@
 package io.claviger;
 
 import io.claviger.backend.DelayableRelease;
+import io.claviger.backend.LeaseWrapper;
 import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.Optional;
@@ -10,12 +11,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** A lease that reports its end to a {@link LockListener}. */
-final class InstrumentedLease implements Lease, DelayableRelease {
+final class InstrumentedLease extends LeaseWrapper implements Lease, DelayableRelease {
     private final Lease lease;
     private final LockListener.Use use;
     private final AtomicBoolean ended = new AtomicBoolean();
 
     private InstrumentedLease(Lease lease, LockListener.Use use) {
+        super(lease);
         this.lease = lease;
         this.use = use;
     }
@@ -25,11 +27,6 @@ final class InstrumentedLease implements Lease, DelayableRelease {
         UserCallbacks.runHere(() -> use.granted(lease));
         granted.onLost(lease::lost);
         return lease;
-    }
-
-    /** Returns the underlying lease of the backend. */
-    static Lease unwrap(Lease lease) {
-        return lease instanceof InstrumentedLease instrumented ? unwrap(instrumented.lease) : lease;
     }
 
     @Override

@@ -11,7 +11,7 @@ public enum LossReason {
     REVOKED,
     /** Another client released the grant with its key. */
     RELEASED,
-    /** The client that acquired the lock was closed. */
+    /** The client that acquired the lock was closed. The lock of a task stays taken until that task has ended. */
     CLIENT_CLOSED,
     /**
      * The client's session has ended: it expired, a server without a data directory was restarted, or the session was

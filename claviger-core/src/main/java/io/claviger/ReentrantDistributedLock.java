@@ -3,10 +3,13 @@ package io.claviger;
 import io.claviger.backend.LeaseLossCheck;
 import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockedCode;
 import io.claviger.internal.holds.ReentrantView;
 import io.claviger.internal.holds.SharedLease;
 import io.claviger.internal.holds.ThreadHold;
 import io.claviger.internal.holds.ThreadHolds;
+import io.claviger.internal.holds.TransactionHold;
+import io.claviger.internal.holds.TransactionLease;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.List;
@@ -41,6 +44,9 @@ import java.util.function.Supplier;
  * <p>On a semaphore, an inner call cannot share the lease if it needs more permits than the outer one, and may then
  * throw an {@link IllegalStateException}. Calls on a pool share an item only if they use the same {@link Pool} object.
  *
+ * <p>With the starter for Spring, an exclusive lock also lasts until the end of the transaction in which its code has run; see
+ * {@link Lease#close()}.
+ *
  * <p>After a loss, each further {@code lock()} of the thread and its last {@code unlock()} throw a
  * {@link LeaseLostException}. The lease is one of the thread's {@link CurrentLeases}. Thread-safe.
  */
@@ -58,12 +64,14 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
         private final SharedLease shared;
         private final LockTarget requested;
         private final boolean expires;
+        private final LockedCode code;
 
         ViewHold(SharedLease shared, LockTarget requested, boolean expires) {
             super(shared);
             this.shared = shared;
             this.requested = requested;
             this.expires = expires && shared.target().expires();
+            this.code = LockedCode.begin(shared);
         }
 
         void begin() {
@@ -71,11 +79,11 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
             add();
         }
 
-        /** Returns whether this was the last share. */
-        boolean end() {
+        /** Leaves the share to the caller. */
+        void end() {
             remove();
             countExpiring(-1);
-            return shared.releaseShare();
+            code.end(/* isUnlock= */ true);
         }
 
         private void countExpiring(int change) {
@@ -119,7 +127,7 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
     public void lock() {
         if (!reenter()) {
             // The contract of Lock.lock(): an interrupt neither ends the wait nor loses the position in the queue.
-            enter(acquireUninterruptibly.get());
+            enter(TransactionLease.plain(acquireUninterruptibly::get));
         }
     }
 
@@ -129,13 +137,13 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
             throw new InterruptedException();
         }
         if (!reenter()) {
-            enter(lock.acquire());
+            enter(TransactionLease.plain(lock::acquire));
         }
     }
 
     @Override
     public boolean tryLock() {
-        return reenter() || entered(lock.tryAcquire());
+        return reenter() || entered(TransactionLease.plain(lock::tryAcquire));
     }
 
     @Override
@@ -143,7 +151,8 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        return reenter() || entered(lock.acquire(Duration.ofNanos(Math.max(0, unit.toNanos(time)))));
+        Duration wait = Duration.ofNanos(Math.max(0, unit.toNanos(time)));
+        return reenter() || entered(TransactionLease.plain(() -> lock.acquire(wait)));
     }
 
     /**
@@ -155,7 +164,15 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
     @Override
     public void unlock() {
         ViewHold entry = newestEntry();
-        if (entry.end()) {
+        try {
+            entry.end();
+        } finally {
+            releaseShare(entry);
+        }
+    }
+
+    private void releaseShare(ViewHold entry) {
+        if (entry.shared.releaseShare()) {
             entry.lease().release();
         } else if (!entry.lease().isValid() && entriesOfLock().isEmpty()) {
             LeaseLossCheck.throwIfLost(entry.lease());
@@ -217,6 +234,11 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
     private boolean reenter() {
         List<ViewHold> outer = entriesOfLock();
         if (outer.isEmpty()) {
+            // A minimum hold time must keep a second use in one transaction from running.
+            if (target.options().atLeast().isPresent()
+                    && TransactionHold.idle(target).isPresent()) {
+                return false;
+            }
             Optional<SharedLease> held = ThreadHolds.share(target);
             held.ifPresent(shared -> new ViewHold(shared, target, target.expires()).begin());
             return held.isPresent();

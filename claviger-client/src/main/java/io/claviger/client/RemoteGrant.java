@@ -94,6 +94,11 @@ final class RemoteGrant implements Grant, ClaimHandle, DelayableRelease {
     }
 
     @Override
+    public boolean isManual() {
+        return request.isManual();
+    }
+
+    @Override
     public long leaseNanos() {
         return validity.leaseNanos();
     }

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  *
  * <p>Internal; may change in any release.
  */
-public final class TimeLimitedLease implements Lease {
+public final class TimeLimitedLease extends LeaseWrapper implements Lease {
     private enum LimitState {
         WITHIN_LIMIT,
         EXCEEDED,
@@ -38,6 +38,7 @@ public final class TimeLimitedLease implements Lease {
     private volatile TimeSource.Timer timer = () -> {};
 
     private TimeLimitedLease(LockBackend backend, Lease lease, Duration limit) {
+        super(lease);
         this.lease = lease;
         this.limit = limit;
         this.time = backend.time();
@@ -55,12 +56,18 @@ public final class TimeLimitedLease implements Lease {
 
     /** Returns a lease without its limit. */
     public static Lease unwrap(Lease lease) {
-        return lease instanceof TimeLimitedLease limited ? limited.lease : lease;
+        return limitOf(lease).map(limited -> limited.lease).orElseGet(() -> innermost(lease));
     }
 
     /** Returns the time until the limit of a lease; empty if it has none. */
     public static Optional<Duration> timeLeft(Lease lease) {
-        return lease instanceof TimeLimitedLease limited ? Optional.of(limited.remaining()) : Optional.empty();
+        return limitOf(lease).map(TimeLimitedLease::remaining);
+    }
+
+    private static Optional<TimeLimitedLease> limitOf(Lease lease) {
+        return lease instanceof TimeLimitedLease limited
+                ? Optional.of(limited)
+                : wrappedBy(lease).flatMap(TimeLimitedLease::limitOf);
     }
 
     private Duration remaining() {

@@ -4,7 +4,6 @@ import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.internal.holds.AcquiredLeases;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -20,8 +19,14 @@ public final class Leadership implements AutoCloseable {
 
     Leadership(Lease lease) {
         this.lease = lease;
-        // The thread that has campaigned usually goes on to other work.
-        AcquiredLeases.forget(lease);
+    }
+
+    /**
+     * Returns the lease of this leadership. Fences see it in the thread whose blocking call has won the election. A leader that
+     * works in another thread passes it to {@link io.claviger.CurrentLeases#run} there.
+     */
+    public Lease lease() {
+        return lease;
     }
 
     /**

@@ -190,6 +190,11 @@ final class LocalGrant implements Grant {
     }
 
     @Override
+    public boolean isManual() {
+        return request.isManual();
+    }
+
+    @Override
     public long leaseNanos() {
         return leaseNanos;
     }

@@ -8,6 +8,7 @@ import io.claviger.backend.DelayableRelease;
 import io.claviger.backend.LeaseLossListeners;
 import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,6 +41,7 @@ public final class BackendLease implements Lease, DelayableRelease {
     private final long token;
     private final boolean exclusive;
     private final LeaseLossListeners listeners;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /** All fields below are guarded by this. */
     private LeaseState state = LeaseState.HELD;
@@ -48,6 +50,7 @@ public final class BackendLease implements Lease, DelayableRelease {
     private Optional<String> lossDetail = Optional.empty();
     private TimeSource.@Nullable Timer deadline;
     private boolean renewing;
+    private boolean isHolderStopped;
     private @Nullable PendingRenewal nextRenewal;
     private @Nullable CompletableFuture<Void> releasing;
     private @Nullable CompletionStage<?> lastWrite;
@@ -82,6 +85,15 @@ public final class BackendLease implements Lease, DelayableRelease {
         return grant;
     }
 
+    LockBackend backend() {
+        return backend;
+    }
+
+    /** Returns a future that completes when closing the client can no longer give the lock away. */
+    CompletableFuture<Void> ended() {
+        return ended;
+    }
+
     /** Returns false if the client was opened without tokens. */
     public boolean hasToken() {
         return token != 0;
@@ -106,17 +118,40 @@ public final class BackendLease implements Lease, DelayableRelease {
 
     private void lose(LossReason reason, boolean overdue) {
         Optional<String> detail = grant.renewalFailure();
+        boolean isNotified;
         synchronized (this) {
             if (state != LeaseState.HELD) {
                 return;
             }
+            isNotified = isHolderStopped;
             state = LeaseState.LOST;
             lossReason = reason;
             lossDetail = detail;
             cancelExpiryCheck();
         }
         grant.ended(overdue);
-        listeners.lost(reason);
+        if (!isNotified) {
+            listeners.lost(reason);
+        }
+        // A server keeps a revoked lock until its holder has stopped.
+        if (reason != LossReason.REVOKED) {
+            ended.complete(null);
+        }
+    }
+
+    /** Shows the holder a loss because its client is closing. The grant is still renewed, until the holder releases it. */
+    void stopHolder() {
+        synchronized (this) {
+            if (state != LeaseState.HELD || isHolderStopped) {
+                return;
+            }
+            isHolderStopped = true;
+        }
+        listeners.lost(LossReason.CLIENT_CLOSED);
+    }
+
+    private synchronized boolean isHolderStopped() {
+        return isHolderStopped;
     }
 
     @Override
@@ -191,7 +226,7 @@ public final class BackendLease implements Lease, DelayableRelease {
 
     @Override
     public Duration validity() {
-        if (!isHeld()) {
+        if (!isHeld() || isHolderStopped()) {
             return Duration.ZERO;
         }
         long left = grant.leftNanos();
@@ -343,6 +378,7 @@ public final class BackendLease implements Lease, DelayableRelease {
                 return releasing;
             }
             releasing = done;
+            done.whenComplete((_, _) -> ended.complete(null));
             // The clock does not matter: if the backend still has the grant, no other client got it.
             wasHeld = state == LeaseState.HELD;
             lost = Optional.ofNullable(lossReason);
@@ -387,6 +423,7 @@ public final class BackendLease implements Lease, DelayableRelease {
             }
             state = LeaseState.RELEASED;
             releasing = CompletableFuture.completedFuture(null);
+            done.whenComplete((_, _) -> ended.complete(null));
             cancelExpiryCheck();
         }
         grant.ended(false);
@@ -405,7 +442,8 @@ public final class BackendLease implements Lease, DelayableRelease {
     // ------------------------------------------------------------------------------------------ exceptions
 
     private synchronized LeaseLostException lostException() {
-        LossReason reason = lossReason == null ? LossReason.EXPIRED : lossReason;
+        LossReason reason =
+                Objects.requireNonNullElse(lossReason, isHolderStopped ? LossReason.CLIENT_CLOSED : LossReason.EXPIRED);
         return lossDetail
                 .map(detail -> new LeaseLostException(name, reason, detail))
                 .orElseGet(() -> new LeaseLostException(name, reason));

@@ -23,6 +23,11 @@ public interface Grant {
     /** Returns the length of the lease; 0 if the grant has none. */
     long leaseNanos();
 
+    /** Returns whether only {@link #renew} renews the lease. */
+    default boolean isManual() {
+        return false;
+    }
+
     /**
      * Returns how long no other client can get the permits, as a conservative estimate (S7). The result is not positive
      * if the time has passed, and {@link Long#MAX_VALUE} if there is no limit.

@@ -14,6 +14,7 @@ import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.dynamodb.locks.DynamoGrant;
 import io.claviger.dynamodb.records.DynalockKeyValueBackend;
 import io.claviger.internal.holds.AcquiredLeases;
+import io.claviger.internal.holds.TransactionLease;
 import io.claviger.spi.BackendLease;
 import java.time.Duration;
 import java.util.Base64;
@@ -158,7 +159,8 @@ public final class DynalockLocker {
     public CompletableFuture<Void> lock(Duration limit) throws InterruptedException {
         requireFree();
         DistributedLock lock = store.client().lock(key, options());
-        Optional<Lease> lease = settings.polls ? lock.acquire(limit) : Optional.of(tryOnce(lock));
+        Optional<Lease> lease =
+                TransactionLease.plain(() -> settings.polls ? lock.acquire(limit) : Optional.of(tryOnce(lock)));
         return hold(lease.orElseThrow(() -> new LockAcquireCancelledException(key)));
     }
 

@@ -9,6 +9,7 @@ import io.claviger.LockOptions;
 import io.claviger.MultiLease;
 import io.claviger.MultiLock;
 import io.claviger.election.LeaderElection;
+import io.claviger.election.Leadership;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,8 +50,9 @@ class AcquiredLeaseTest {
         Lease adopted = client.adopt(limited.handOff());
         item.release();
         both.close();
-        assertThat(fences()).isEmpty();
+        assertThat(fences()).containsExactly("b");
         adopted.close();
+        assertThat(fences()).isEmpty();
     }
 
     @Test
@@ -64,12 +66,23 @@ class AcquiredLeaseTest {
     }
 
     @Test
-    void asynchronousRequests_permits_andLeadershipsAreNotFenced() throws InterruptedException {
+    void asynchronousRequestsAndPermitsAreNotFenced() throws InterruptedException {
         List<AutoCloseable> held = List.of(
-                client.lock("a").acquireAsync().join(),
-                client.semaphore("b", 2).acquire(),
-                LeaderElection.of(client, "c", "me").campaign());
+                client.lock("a").acquireAsync().join(), client.semaphore("b", 2).acquire());
         assertThat(fences()).as("under %s", held).isEmpty();
+    }
+
+    @Test
+    void aLeaderIsFencedWithItsOldToken_untilItClosesItsLeadership() throws InterruptedException {
+        LockClient first = LockClient.connect("local:acquired-lease-test");
+        try (Leadership old = LeaderElection.of(first, "scheduler", "me").campaign()) {
+            first.close();
+            assertThat(Fence.current()).containsExactly(new Fence("scheduler", old.token()));
+            CompletableFuture.runAsync(() -> CurrentLeases.run(
+                            old.lease(), _ -> assertThat(fences()).containsExactly("scheduler")))
+                    .join();
+        }
+        assertThat(fences()).isEmpty();
     }
 
     @Test
@@ -77,6 +90,7 @@ class AcquiredLeaseTest {
         LockOptions manual = LockOptions.manualLease(Duration.ofHours(1));
         List<Lease> held = List.of(
                 client.lock("a", manual).acquire(),
+                client.adopt(client.lock("c", manual).acquire().handOff()),
                 client.pool("b", List.of("x"), manual).acquire());
         assertThat(fences()).as("under %s", held).isEmpty();
     }

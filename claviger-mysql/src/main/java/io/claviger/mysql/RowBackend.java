@@ -62,6 +62,11 @@ final class RowBackend implements LockBackend {
     }
 
     @Override
+    public boolean limitsGrants() {
+        return true;
+    }
+
+    @Override
     public Executor executor() {
         return settings.executor();
     }

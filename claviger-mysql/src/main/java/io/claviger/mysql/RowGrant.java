@@ -176,6 +176,11 @@ final class RowGrant implements Grant, LaneMember {
     }
 
     @Override
+    public boolean isManual() {
+        return request.isManual();
+    }
+
+    @Override
     public long leaseNanos() {
         Validity current = own;
         return current == null ? 0 : current.lengthNanos();

@@ -1,7 +1,6 @@
 package io.claviger.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.LockClient;
@@ -162,7 +161,7 @@ class EarlierEntitiesTest {
     }
 
     @Test
-    void S16_withOpenInView_aRequestMustLockBeforeItReads_andARefusalUsesNoAttempt() {
+    void S16_withOpenInView_theEntitiesOfARequestAreRefreshed() {
         bank.run(context -> {
             Accounts accounts = context.getBean(Accounts.class);
             OpenEntityManagerInViewInterceptor view = new OpenEntityManagerInViewInterceptor();
@@ -172,15 +171,17 @@ class EarlierEntitiesTest {
             try {
                 accounts.deposit(1);
                 depositElsewhere();
-                assertThatThrownBy(() -> accounts.deposit(1)).hasMessageContaining("spring.jpa.open-in-view=false");
-                accounts.find(1);
-                assertThatThrownBy(accounts::bonus).hasMessageContaining("spring.jpa.open-in-view=false");
+                accounts.deposit(1);
+                Account read = accounts.find(1);
+                depositElsewhere();
+                accounts.bonus();
+                assertThat(read.balance).isEqualTo(400);
                 assertThat(accounts.limited()).isEqualTo("ran");
             } finally {
                 view.afterCompletion(request, null);
             }
             accounts.bonus();
-            assertThat(balances()).containsExactly(200L, 1L);
+            assertThat(balances()).containsExactly(400L, 1L);
             assertThat(context.getBean(LockClient.class).holders("account/1")).isEmpty();
         });
     }

@@ -176,7 +176,9 @@ class NestedLocksTest {
             view.around(() -> methods.mutex(() -> {}));
             assertGrants(1);
             view.around(() -> assertGrants(1));
-            assertRefused(lock::acquire);
+            view.around(() -> assertRefused(lock::acquire));
+            lock.acquire().close();
+            assertGrants(1);
             TransactionSynchronizationUtils.triggerAfterCompletion(TransactionSynchronization.STATUS_COMMITTED);
         } finally {
             TransactionSynchronizationManager.clear();

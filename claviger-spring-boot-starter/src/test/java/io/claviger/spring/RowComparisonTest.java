@@ -2,6 +2,7 @@ package io.claviger.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.spring.autoconfigure.ClavigerAutoConfiguration;
@@ -33,7 +34,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -115,8 +115,6 @@ class RowComparisonTest {
     }
 
     public static class LabelConverter implements AttributeConverter<Label, String> {
-        private int reads;
-
         @Override
         public String convertToDatabaseColumn(Label label) {
             return label.text;
@@ -125,26 +123,17 @@ class RowComparisonTest {
         @Override
         public Label convertToEntityAttribute(String text) {
             Label label = new Label();
-            label.text = !text.equals("set") ? text : ++reads % 5 == 1 ? "a,b" : "b,a";
+            label.text = text;
             return label;
         }
     }
 
     /** Not every version of Hibernate works with the Jackson of its Spring Boot. */
     static class LabelFormat implements FormatMapper {
-        private final AtomicInteger reads = new AtomicInteger();
-
-        /** Three texts stand for values that differ between reads: two with generated defaults, and a set without an order. */
         @Override
         public <T> T fromString(CharSequence json, JavaType<T> type, WrapperOptions options) {
             Label label = new Label();
-            String text = json.toString().replaceAll("^\"|\"$", "");
-            label.text = switch (text) {
-                case "generated" -> "id " + reads.incrementAndGet();
-                case "set" -> reads.incrementAndGet() % 5 == 1 ? "[8,9]" : "[9,8]";
-                case "time" -> "at " + System.currentTimeMillis();
-                default -> text;
-            };
+            label.text = json.toString().replaceAll("^\"|\"$", "");
             return type.getJavaTypeClass().cast(label);
         }
 
@@ -235,7 +224,7 @@ class RowComparisonTest {
             work.accept(entities);
         }
 
-        @Locked("desk")
+        @Locked(value = "desk", freshReads = false)
         @Transactional
         public void vote() {
             Ticket ticket = entities.find(Ticket.class, 1L);
@@ -245,6 +234,12 @@ class RowComparisonTest {
             clerk.visits++;
             entities.flush();
             clerk.solved++;
+        }
+
+        @Locked("desk")
+        @Transactional
+        public int countVotes() {
+            return entities.find(Ticket.class, 1L).votes;
         }
     }
 
@@ -293,6 +288,7 @@ class RowComparisonTest {
             details        | UPDATE ticket SET details = JSON '[1]'
             due            | UPDATE ticket SET due = due + 1
             opened         | UPDATE ticket SET opened = CURRENT_TIMESTAMP
+            opened         | UPDATE ticket SET opened = TIMESTAMP WITH TIME ZONE '1970-01-01 00:00:01.5Z'
             state          | UPDATE ticket SET state = 1
             size           | UPDATE team SET size = 1
             solved         | UPDATE clerk SET solved = 1
@@ -320,14 +316,22 @@ class RowComparisonTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"generated", "set", "time"})
-    void aJsonValueMayDifferBetweenReads(String text) {
+    @CsvSource(delimiter = '|', textBlock = """
+            SELECT 1                          | false
+            UPDATE item SET votes = 5         | true
+            UPDATE ticket SET label = 'new '  | true
+            """)
+    void S16_aStaleEntityThatIsOnlyReadRollsBackToo(String otherHolder, boolean isRefused) {
         desk.run(context -> {
             Tickets tickets = context.getBean(Tickets.class);
             tickets.inTransaction(RowComparisonTest::create);
-            new JdbcTemplate(pool).execute("UPDATE ticket SET details = JSON '\"" + text + "\"'");
-            readAndVoteAfter(tickets, "SELECT 1");
-            assertThat(votes()).isOne();
+            Throwable failure = catchThrowable(() -> tickets.inTransaction(entities -> {
+                entities.find(Ticket.class, 1L);
+                CompletableFuture.runAsync(() -> new JdbcTemplate(pool).execute(otherHolder))
+                        .join();
+                assertThat(tickets.countVotes()).isZero();
+            }));
+            assertThat(String.valueOf(failure)).contains(isRefused ? "@Locked(freshReads = false)" : "null");
         });
     }
 
@@ -347,36 +351,6 @@ class RowComparisonTest {
         desk.run(context -> assertThatThrownBy(
                         () -> voteAfterChangeOfJson(context.getBean(Tickets.class), read, stored))
                 .hasMessageContaining("details"));
-    }
-
-    @Test
-    void aDatabaseMaySortTheKeysOfAJsonValue() {
-        desk.run(context -> {
-            voteAfterChangeOfJson(context.getBean(Tickets.class), "[{\"b\":1,\"a\":2}]", "[{\"a\":2,\"b\":1}]");
-            assertThat(votes()).isOne();
-        });
-    }
-
-    @Test
-    void aDatabaseMayRewriteTheJsonOfAConverter() {
-        desk.run(context -> {
-            Tickets tickets = context.getBean(Tickets.class);
-            tickets.inTransaction(RowComparisonTest::create);
-            new JdbcTemplate(pool).execute("UPDATE ticket SET label = '{\"b\":1.50,\"a\":2}'");
-            readAndVoteAfter(tickets, "UPDATE ticket SET label = '{\"a\": 2, \"b\": 1.5}'");
-            assertThat(votes()).isOne();
-        });
-    }
-
-    @Test
-    void aSetInAConverterMayKeepItsOrderInSomeReads() {
-        desk.run(context -> {
-            Tickets tickets = context.getBean(Tickets.class);
-            tickets.inTransaction(RowComparisonTest::create);
-            new JdbcTemplate(pool).execute("UPDATE ticket SET label = 'set'");
-            readAndVoteAfter(tickets, "SELECT 1");
-            assertThat(votes()).isOne();
-        });
     }
 
     @Test

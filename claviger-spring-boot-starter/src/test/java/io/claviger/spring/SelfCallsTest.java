@@ -7,7 +7,13 @@ import io.claviger.CurrentLeases;
 import io.claviger.LockClient;
 import io.claviger.test.TestLocks;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
+import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Lazy;
@@ -54,6 +60,11 @@ class SelfCallsTest {
             pay(1);
         }
 
+        @Locked("payment/{#id}")
+        public void withAnotherId(long id, long other) {
+            pay(other);
+        }
+
         @Locked("mail")
         public void aroundAJob() {
             send(1);
@@ -80,9 +91,41 @@ class SelfCallsTest {
                         line -> assertThat(line).contains("Wrong.pay", "'inLambda'"),
                         line -> assertThat(line).contains("Wrong.pay", "'byReference'"),
                         line -> assertThat(line).contains("Wrong.pay", "'underAnotherLock'"),
+                        line -> assertThat(line).contains("Wrong.pay", "'withAnotherId'"),
                         line -> assertThat(line).contains("Wrong.send", "'aroundAJob'"),
                         line -> assertThat(line).contains("withoutUnit", "Write 600ms or 600s"),
                         line -> assertThat(line).contains("lazy returns a Stream", "such as a List"));
+    }
+
+    @EnableSchedulerLock(defaultLockAtMostFor = "1h")
+    static class Reports {
+        @SchedulerLock(name = "report")
+        public void send() {}
+
+        @SchedulerLock(name = "report")
+        public void underTheSameLock() {
+            send();
+        }
+
+        public void atTheStart() {
+            send();
+        }
+    }
+
+    @Test
+    void aJobOfShedLockIsCheckedOnlyWithOurProvider() {
+        assertThat(LockedBeans.mistakes(catchThrowable(() -> LockedBeans.start(client, Reports.class))))
+                .singleElement()
+                .asString()
+                .contains("@SchedulerLock on SelfCallsTest.Reports.send", "'atTheStart'");
+        LockedBeans.start(client, Reports.class, OtherProvider.class).close();
+    }
+
+    static class OtherProvider implements LockProvider {
+        @Override
+        public Optional<SimpleLock> lock(LockConfiguration wanted) {
+            return Optional.empty();
+        }
     }
 
     static class Base {

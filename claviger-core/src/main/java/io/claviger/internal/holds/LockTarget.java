@@ -96,6 +96,11 @@ public record LockTarget(
         return capacity == EngineLimits.READ_WRITE_CAPACITY;
     }
 
+    /** Returns whether a holder has all permits. */
+    public boolean isExclusive() {
+        return permits == capacity;
+    }
+
     /** Returns whether a grant ends by itself while its thread waits. */
     public boolean expires() {
         return options.lease().isPresent() && options.renewal() == LockOptions.Renewal.MANUAL;

@@ -1,10 +1,17 @@
 package io.claviger.internal.holds;
 
 import io.claviger.DistributedLock;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Optional;
 
 /** Finds the {@link LockTarget} of a lock of the API. */
 public final class LockTargets {
+    /** The order in which every client takes several locks: that of the UTF-8 bytes of their names. */
+    public static final Comparator<DistributedLock> ORDER =
+            Comparator.comparing(lock -> lock.name().getBytes(StandardCharsets.UTF_8), Arrays::compareUnsigned);
+
     private LockTargets() {}
 
     /**
@@ -29,7 +36,7 @@ public final class LockTargets {
      */
     public static void checkWait(DistributedLock lock) {
         if (!ThreadHolds.isEmpty()) {
-            of(lock).ifPresent(ThreadHolds::checkWait);
+            of(lock).filter(target -> !TransactionHold.isFreeFor(target)).ifPresent(ThreadHolds::checkWait);
         }
     }
 }

@@ -41,7 +41,14 @@ public final class NestedRenewals {
                     .lease()
                     .filter(length -> length.compareTo(lease.validity()) > 0)
                     .ifPresent(lease::renew);
-        } else if (start()) {
+        } else {
+            coverUntilReleased(beforeRenewals);
+        }
+    }
+
+    /** Like {@link #cover}, for a share that does not expire. */
+    void coverUntilReleased(Runnable beforeRenewals) {
+        if (start()) {
             try {
                 beforeRenewals.run();
                 // The remaining validity may be too short for a renewal in the background.

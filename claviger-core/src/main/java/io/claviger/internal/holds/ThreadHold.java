@@ -19,7 +19,7 @@ public class ThreadHold {
     /** Orders the entries of a thread by their age. */
     final long number = CREATED.incrementAndGet();
 
-    private final Map<String, List<ThreadHold>> table = ThreadHolds.table();
+    private final Map<String, List<ThreadHold>> table;
     private final Lease lease;
 
     /** Null if the lock of the lease is unknown. */
@@ -30,16 +30,20 @@ public class ThreadHold {
 
     /** Creates an entry of this thread for a reentrant form. The caller keeps a share while the entry counts. */
     public ThreadHold(SharedLease shared) {
-        this.lease = shared.lease();
-        this.target = shared.target();
-        this.sharedLease = shared;
+        this(shared, Optional.of(shared.target()), shared.lease(), /* isKept= */ false);
     }
 
     /** Creates an entry of this thread for a lease that nested calls cannot share. */
     public ThreadHold(Lease lease, Optional<LockTarget> target) {
+        this(null, target, lease, /* isKept= */ false);
+    }
+
+    /** @param isKept whether the entry is that of a transaction, whose code under the lock has ended */
+    ThreadHold(@Nullable SharedLease shared, Optional<LockTarget> target, Lease lease, boolean isKept) {
+        this.table = ThreadHolds.table(isKept);
         this.lease = lease;
         this.target = target.orElse(null);
-        this.sharedLease = null;
+        this.sharedLease = shared;
     }
 
     /** Adds this entry to the table of its thread. */

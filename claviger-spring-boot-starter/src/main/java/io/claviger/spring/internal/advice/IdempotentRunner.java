@@ -9,6 +9,7 @@ import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.LockTargets;
 import io.claviger.internal.holds.SharedLease;
 import io.claviger.internal.holds.ThreadHold;
+import io.claviger.spi.RunningTasks;
 import io.claviger.spring.IdempotencyKeyReusedException;
 import io.claviger.spring.LockBusyException;
 import io.claviger.spring.internal.idempotent.CallCounts.Outcome;
@@ -79,6 +80,7 @@ final class IdempotentRunner {
         ReceiptAttempt attempt = new ReceiptAttempt(
                 database, receipt, shared.lease(), result -> Optional.of(request.textOf(result)), resultOf);
         hold.add();
+        RunningTasks.add(shared.lease());
         try {
             Object result = attempt.run(call, receipt.find(), () -> unobserved(work));
             if (attempt.committed().isEmpty()) {

@@ -5,16 +5,14 @@ import io.claviger.spring.internal.reactive.ReactiveTransactionBridge;
 import java.util.Collections;
 import java.util.Map;
 import java.util.WeakHashMap;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.core.Ordered;
 import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.ReactiveTransaction;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Connects locks with transactions. Used only if Spring's transactions are on the class path. */
@@ -36,40 +34,7 @@ public final class LockTransactionBridge {
         return OptionalLibraries.HAS_SPRING_TEST && TestTransaction.isActive();
     }
 
-    /** Returns a future that completes after the transaction of this thread has ended, or now if there is none. */
-    static CompletableFuture<Void> whenEnded() {
-        return whenEnded(/* isBeforeCallbacks= */ false);
-    }
-
-    /** Like {@link #whenEnded()}, either before or after the transaction's other callbacks. */
-    static CompletableFuture<Void> whenEnded(boolean isBeforeCallbacks) {
-        CompletableFuture<Void> end = new CompletableFuture<>();
-        if (isOpen()) {
-            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public int getOrder() {
-                    return isBeforeCallbacks ? Ordered.HIGHEST_PRECEDENCE : Ordered.LOWEST_PRECEDENCE;
-                }
-
-                @Override
-                public void afterCommit() {
-                    if (isBeforeCallbacks) {
-                        end.complete(null);
-                    }
-                }
-
-                @Override
-                public void afterCompletion(int status) {
-                    end.complete(null);
-                }
-            });
-        } else {
-            end.complete(null);
-        }
-        return end;
-    }
-
-    /** Lets every transaction manager refuse the commit of a thread that has lost a lock. */
+    /** Lets every transaction manager refuse the commit of a thread that has lost a lock. In tests, it also adds {@link TestCall}. */
     public static final class LostLockCommitGuard implements BeanPostProcessor, TransactionExecutionListener {
         /** The reactive transactions that a locked method is beginning. They may continue in another thread, or never. */
         private final Map<TransactionExecution, Runnable> beginning = Collections.synchronizedMap(new WeakHashMap<>());
@@ -78,6 +43,8 @@ public final class LockTransactionBridge {
         public Object postProcessAfterInitialization(Object bean, String name) {
             if (bean instanceof ConfigurableTransactionManager manager) {
                 manager.addListener(this);
+            } else if (OptionalLibraries.HAS_SPRING_TEST && bean instanceof Advised proxy) {
+                TestCall.observe(proxy);
             }
             return bean;
         }

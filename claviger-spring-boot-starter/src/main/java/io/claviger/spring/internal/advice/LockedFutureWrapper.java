@@ -38,8 +38,9 @@ final class LockedFutureWrapper {
             LeaseLostException lost = lossOr(lease, null) instanceof LeaseLostException known
                     ? known
                     : new LeaseLostException(lease.name(), reason);
-            // The failure signals the work to stop, but hides its end. A revocation and a time limit wait for that end.
-            if (!lost.isTimeLimit() && (reason != LossReason.REVOKED || !fits)) {
+            // The failure signals the work to stop, but hides its end. So it must wait while the lock stays taken.
+            boolean staysTaken = reason == LossReason.REVOKED || reason == LossReason.CLIENT_CLOSED;
+            if (!lost.isTimeLimit() && (!staysTaken || !fits)) {
                 UserCallbacks.runHere(() -> work.toCompletableFuture().completeExceptionally(lost));
             }
             result.completeExceptionally(lost);

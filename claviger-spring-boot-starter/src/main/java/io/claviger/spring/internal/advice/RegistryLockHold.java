@@ -5,9 +5,11 @@ import io.claviger.LossReason;
 import io.claviger.backend.LeaseLossCheck;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockedCode;
 import io.claviger.internal.holds.SharedLease;
 import io.claviger.internal.holds.ThreadHold;
 import io.claviger.spi.LockBackend;
+import io.claviger.spi.RunningTasks;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
 import java.time.Duration;
@@ -27,7 +29,9 @@ public final class RegistryLockHold extends ThreadHold {
     private final SharedLease shared;
     private final LockBackend backend;
     private final AtomicBoolean shareReleased = new AtomicBoolean();
+    private final LockedCode code;
     private Optional<Duration> timeToLive;
+    private boolean isTask;
     private volatile boolean guardsTransactions = true;
     private volatile boolean isNested;
     private int calls = 1;
@@ -50,6 +54,7 @@ public final class RegistryLockHold extends ThreadHold {
         this.shared = shared;
         this.timeToLive = timeToLive;
         this.backend = backend;
+        this.code = LockedCode.begin(shared);
     }
 
     /**
@@ -132,6 +137,12 @@ public final class RegistryLockHold extends ThreadHold {
         calls++;
     }
 
+    /** Notes that a task runs under this lock, and no code with an explicit unlock. */
+    public void beginTask() {
+        isTask = true;
+        RunningTasks.add(lease());
+    }
+
     /** Counts an unlock. Returns whether it was the last one. */
     public boolean exit() {
         return --calls == 0;
@@ -154,6 +165,7 @@ public final class RegistryLockHold extends ThreadHold {
     /** Releases the share of an expired lock. A second call has no effect. */
     public void releaseShare() {
         if (shareReleased.compareAndSet(false, true)) {
+            code.abandon();
             // A lost lease, and the end of an own lease, must still fail the open transactions.
             if (isNested && lease().isValid()) {
                 guardsTransactions = false;
@@ -166,6 +178,14 @@ public final class RegistryLockHold extends ThreadHold {
         stopTimer();
         remove();
         guardsTransactions = false;
+        try {
+            code.end(/* isUnlock= */ !isTask);
+        } finally {
+            releaseOwnShare();
+        }
+    }
+
+    private void releaseOwnShare() {
         try {
             if (!shareReleased.compareAndSet(false, true)) {
                 throwIfEnded();

@@ -10,6 +10,7 @@ import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.SharedLease;
 import io.claviger.internal.holds.ThreadHold;
+import io.claviger.spi.RunningTasks;
 import io.claviger.spring.LockBusyException;
 import io.claviger.spring.internal.method.LockedMethod;
 import io.claviger.spring.internal.method.MethodLockRequest;
@@ -208,6 +209,7 @@ public final class ReactiveLockOperator {
     }
 
     private CompletableFuture<Optional<SharedLease>> beginJob(Optional<SharedLease> held) {
+        held.ifPresent(shared -> RunningTasks.add(shared.lease()));
         return job.isPresent() && held.isPresent()
                 ? job.get()
                         .begin(held.get())
