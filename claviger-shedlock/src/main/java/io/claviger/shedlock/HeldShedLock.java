@@ -10,8 +10,8 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
- * A lock that ShedLock holds. A timer ends it after {@code lockAtMostFor}. With a lease of that length, a crashed node
- * would keep a lock on DynamoDB for the whole time. The job is not interrupted, as ShedLock's provider tests require.
+ * A lock that ShedLock holds. A timer ends it after {@code lockAtMostFor}.
+ * The job is not interrupted, as ShedLock's provider tests require.
  *
  * <p>Unlike ShedLock's {@code AbstractSimpleLock}, it can be unlocked after an extension has failed. ShedLock calls
  * {@code unlock} then, and only that call shows that the job has ended.

@@ -26,22 +26,21 @@ final class JobCommitGuard extends ThreadHold {
     }
 
     /**
-     * Returns whether a framework has transactions, and an executor of ShedLock requests the lock. Other callers of a
+     * Returns whether an executor of ShedLock requests the lock. Other callers of a
      * provider may leave their lock to expire, and their thread then goes on to unrelated work.
      */
-    static boolean isNeeded() {
-        return CallerTransaction.PROVIDED.isPresent()
-                && STACK.walk(frames -> {
-                    Class<?> callee = Object.class;
-                    for (Class<?> caller : frames.<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
-                            .toList()) {
-                        if (LockingTaskExecutor.class.isAssignableFrom(caller)) {
-                            return LockProvider.class.isAssignableFrom(callee);
-                        }
-                        callee = caller;
-                    }
-                    return false;
-                });
+    static boolean isOfExecutor() {
+        return STACK.walk(frames -> {
+            Class<?> callee = Object.class;
+            for (Class<?> caller : frames.<Class<?>>map(StackWalker.StackFrame::getDeclaringClass)
+                    .toList()) {
+                if (LockingTaskExecutor.class.isAssignableFrom(caller)) {
+                    return LockProvider.class.isAssignableFrom(callee);
+                }
+                callee = caller;
+            }
+            return false;
+        });
     }
 
     @Override

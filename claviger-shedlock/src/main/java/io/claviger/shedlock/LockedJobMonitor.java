@@ -5,6 +5,9 @@ import io.claviger.CurrentLeases;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.internal.holds.CallerTransaction;
+import io.claviger.internal.holds.ThreadHold;
+import io.claviger.spi.RunningTasks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -38,6 +41,9 @@ final class LockedJobMonitor {
     /** Null if the job's transactions are not checked. */
     private volatile @Nullable JobCommitGuard guard;
 
+    /** Shows a client that this thread runs the job. Null if no executor of ShedLock runs it. */
+    private volatile @Nullable ThreadHold task;
+
     /** Guarded by the worker, like the field below. */
     private boolean running = true;
 
@@ -53,10 +59,26 @@ final class LockedJobMonitor {
 
     /** Runs a check before each commit of this thread, until the job ends. */
     void guardCommits(Lease lease, Runnable check) {
-        if (JobCommitGuard.isNeeded()) {
+        if (CallerTransaction.PROVIDED.isPresent() && JobCommitGuard.isOfExecutor()) {
             JobCommitGuard added = new JobCommitGuard(lease, check);
             added.add();
             guard = added;
+        }
+    }
+
+    /** Lets a closing client wait for the job. Without an executor of ShedLock, a lock may never be unlocked. */
+    void delayClosing(Lease lease) {
+        if (JobCommitGuard.isOfExecutor() || task != null) {
+            Optional.ofNullable(task).ifPresent(ThreadHold::remove);
+            ThreadHold own = new ThreadHold(lease, Optional.empty()) {
+                @Override
+                public boolean isCurrent() {
+                    return false;
+                }
+            };
+            own.add();
+            task = own;
+            RunningTasks.add(lease);
         }
     }
 
@@ -78,7 +100,7 @@ final class LockedJobMonitor {
         // itself.
         boolean stopped = (hasExecutor || reason != LossReason.CLIENT_CLOSED) && interrupt();
         warn("the lock '" + name + "' is lost: " + reason + ". " + (stopped ? "Its job was interrupted. " : "")
-                + "Another node may run the job at the same time");
+                + "If it goes on, another node may run it at the same time");
     }
 
     /** Warns that the job has run longer than its lock lasts. */
@@ -93,11 +115,24 @@ final class LockedJobMonitor {
                 + ". The lock is lost, or it ends by itself");
     }
 
+    /** Reports that a job does not start, because its guard is taken. */
+    static void skipped(String name, String guard) {
+        log(
+                System.Logger.Level.INFO,
+                "the job '" + name + "' is skipped until lockAtMostFor, because a node has lost its lock and"
+                        + " may still run it. If that node has stopped, free the lock '" + guard
+                        + "' with: claviger unlock");
+    }
+
     private void warn(String message) {
         if (!warned.getAndSet(true)) {
-            // A name can come from the arguments of a job, and must not be able to start a new line in the log.
-            LOG.log(System.Logger.Level.WARNING, message.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "?"));
+            log(System.Logger.Level.WARNING, message);
         }
+    }
+
+    /** A name can come from the arguments of a job, and must not be able to start a new line in the log. */
+    private static void log(System.Logger.Level level, String message) {
+        LOG.log(level, message.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "?"));
     }
 
     private boolean interrupt() {
@@ -114,6 +149,7 @@ final class LockedJobMonitor {
     /** Ends the job, and clears its interrupt. The interrupt stays if work around the job has lost its lock too. */
     void end() {
         Optional.ofNullable(guard).ifPresent(JobCommitGuard::end);
+        Optional.ofNullable(task).ifPresent(ThreadHold::remove);
         boolean othersHold = CurrentLeases.get().stream().allMatch(Lease::isValid);
         synchronized (worker) {
             running = false;

@@ -4,16 +4,18 @@ import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
+import io.claviger.LossReason;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Holds a lock in the session of its client, so that the lock ends with that session. */
+/** Holds a lock in the session of its client, so that its job learns of a loss. A {@link CrashGuard} outlasts that session. */
 final class SessionHoldStrategy implements LockHoldStrategy {
     private final LockClient client;
     private final Duration atMost;
     private final LockedJobMonitor job;
+    private final CrashGuard guard;
 
     /** False while some nodes may have only another provider. */
     private final boolean seesAllHolders;
@@ -29,19 +31,38 @@ final class SessionHoldStrategy implements LockHoldStrategy {
     /** Ends a lease that was taken back. */
     private volatile TimeSource.Timer timer = () -> {};
 
-    SessionHoldStrategy(LockClient client, Lease lease, Duration atMost, LockedJobMonitor job, boolean seesAllHolders) {
+    SessionHoldStrategy(
+            LockClient client,
+            Lease lease,
+            CrashGuard guard,
+            Duration atMost,
+            LockedJobMonitor job,
+            boolean seesAllHolders) {
         this.seesAllHolders = seesAllHolders;
         this.client = client;
         this.lease = lease;
         this.atMost = atMost;
         this.job = job;
-        lease.onLost(job::lost);
+        this.guard = guard;
+        watch(lease);
+    }
+
+    private void watch(Lease held) {
+        held.onLost(reason -> {
+            job.lost(reason);
+            // An administrator who takes the lock away wants the job to be able to run again.
+            if (reason == LossReason.REVOKED || reason == LossReason.RELEASED) {
+                guard.release();
+            }
+        });
+        job.delayClosing(held);
     }
 
     @Override
     public boolean extend(Duration longer) {
         try {
             lease.checkpoint();
+            guard.renew(longer, job);
             return true;
         } catch (LeaseLostException lost) {
             job.lost(lost.reason());
@@ -53,6 +74,7 @@ final class SessionHoldStrategy implements LockHoldStrategy {
 
     @Override
     public synchronized void expire() {
+        guard.expire();
         if (seesAllHolders && job.guardsCommits() && !ended && lease.isValid()) {
             successors = SuccessorWatch.release(client, lease);
         } else {
@@ -67,7 +89,8 @@ final class SessionHoldStrategy implements LockHoldStrategy {
         } catch (IllegalStateException released) {
             // The commit needs the lock, or a successor could begin to read before it.
             lease = successors().flatMap(SuccessorWatch::takeBack).orElseThrow(job::expired);
-            lease.onLost(job::lost);
+            watch(lease);
+            guard.renew(atMost, job);
             timer = client.backend().time().schedule(this::expire, atMost.toNanos());
         }
     }
@@ -83,6 +106,7 @@ final class SessionHoldStrategy implements LockHoldStrategy {
         }
         timer.cancel();
         successors().ifPresent(SuccessorWatch::close);
+        guard.release();
         try {
             LockHoldStrategy.end(lease, rest);
         } catch (LeaseLostException lost) {

@@ -9,6 +9,7 @@ import io.claviger.LockClient;
 import io.claviger.Watch;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.AcquiredLeases;
+import io.claviger.internal.holds.TransactionLease;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -79,7 +80,7 @@ final class SuccessorWatch {
             return Optional.empty();
         }
         UserCallbacks.join(released.releaseAsync());
-        Optional<Lease> granted = client.lock(released.name()).tryAcquire();
+        Optional<Lease> granted = TransactionLease.plain(client.lock(released.name())::tryAcquire);
         if (granted.isPresent()) {
             AcquiredLeases.forget(granted.get());
             successor.completeOnTimeout(Optional.empty(), WATCH_TIMEOUT_SECONDS, TimeUnit.SECONDS);

@@ -28,7 +28,7 @@ class CutOffNodeE2eTest {
     }
 
     @Test
-    void aJobIsInterruptedUnlessItsLockLastsUntilLockAtMostFor() throws Throwable {
+    void aJobIsInterrupted_andNoOtherNodeRunsItBeforeLockAtMostFor() throws Throwable {
         try (TestServer server = TestServer.start();
                 FaultProxy network = FaultProxy.to(server.text());
                 LockClient other = LockClient.connect(server.url());
@@ -45,6 +45,7 @@ class CutOffNodeE2eTest {
             new DefaultLockingTaskExecutor(new ClavigerLockProvider(node)).executeWithLock(work, job("export"));
             assertThat(warnings.all.take()).contains("the lock 'export' is lost: ");
             other.lock("export").acquire().close();
+            assertThat(new ClavigerLockProvider(other).lock(job("export"))).isEmpty();
             assertThat(new ClavigerLockProvider(other).lock(job("import"))).isEmpty();
         }
     }

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockExtender;
@@ -75,10 +74,21 @@ class LostLockTest {
     }
 
     @Test
-    void closingTheClientInterruptsAJob() {
+    void theJobOfALostNodeIsSkippedUntilItsExtendedLockAtMostFor() {
+        assertThat(lock().extend(HOUR.multipliedBy(2), Duration.ZERO)).isPresent();
+        locks.client().close();
+        locks.advance(HOUR.multipliedBy(2).minus(MINUTE));
+        assertThat(new ClavigerLockProvider(locks.client()).lock(job(NAME, HOUR)))
+                .isEmpty();
+        locks.advance(MINUTE);
+        lock().unlock();
+    }
+
+    @Test
+    void aRevocationLetsTheJobRunAgain() {
         run(NAME, () -> {
-            locks.client().close();
-            assertThatThrownBy(() -> new CountDownLatch(1).await()).isInstanceOf(InterruptedException.class);
+            locks.lose(NAME, LossReason.REVOKED);
+            CompletableFuture.runAsync(() -> lock().unlock()).join();
         });
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import java.time.Duration;
+import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.test.support.AbstractExtensibleLockProviderIntegrationTest;
 import org.junit.jupiter.api.AfterEach;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 /** ShedLock's own tests of a provider. Each test needs locks of its own, because some tests leave a lock behind. */
 @Timeout(60)
 abstract class ProviderContract extends AbstractExtensibleLockProviderIntegrationTest {
+    private String url;
     private LockClient client;
     private ClavigerLockProvider provider;
 
@@ -27,7 +29,8 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
 
     @BeforeEach
     void open() throws Exception {
-        client = LockClient.connect(newLocks());
+        url = newLocks();
+        client = LockClient.connect(url);
         provider = provider(client);
     }
 
@@ -53,6 +56,17 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
             assertThat(successor.isValid()).isTrue();
         }
         assertThat(watch.takeBack()).isEmpty();
+    }
+
+    @Test
+    void S23_aClientThatIsClosedKeepsTheLockOfItsRunningJob() throws InterruptedException {
+        LockClient leaving = LockClient.connect(url);
+        Runnable job = () -> {
+            leaving.close();
+            assertLocked(LOCK_NAME1);
+        };
+        new DefaultLockingTaskExecutor(new ClavigerLockProvider(leaving)).executeWithLock(job, lockConfig(LOCK_NAME1));
+        provider.lock(lockConfig(LOCK_NAME1)).orElseThrow().unlock();
     }
 
     @Override
