@@ -34,7 +34,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 final class Call {
     static final int START = 100;
 
-    /** What the calls of one program share. They sell the products {@code id} and {@code id + 1}. */
+    /** The state that the calls of one program share. They sell the products {@code id} and {@code id + 1}. */
     record Run(ApplicationContext context, long id, Phaser calls, AtomicInteger counter) {}
 
     private final Run run;
