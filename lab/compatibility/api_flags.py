@@ -11,6 +11,8 @@ from user_docs import UserDocs
 # How a server prints its settings with their defaults, and how it reads that file.
 SETTINGS = [(["claviger", "serve"], "--print-config", "--config"),
             (["ldlm-server"], "--print_yaml_template", "--config_file")]
+# They pass their flags on to a real shell.
+SHELLS = ("claviger-sh", "claviger-bash")
 
 
 @functools.cache
@@ -58,7 +60,7 @@ def accepted(place: Place, dist: Path, command: list[str], flag: str, page: str)
 
 
 def compare_flags(place: Place, old: Path, new: Path, docs: UserDocs) -> Iterator[str]:
-    commands, count = [[program.name] for program in sorted(old.glob("bin/*"))], 0
+    commands, count = [[program.name] for program in sorted(old.glob("bin/*")) if program.name not in SHELLS], 0
     for command in commands:
         before, after = help_page(place, old, command), help_page(place, new, command)
         if before is None:
