@@ -14,7 +14,9 @@ from fastapi import BackgroundTasks, Depends, FastAPI
 from servers import LIMIT
 from sqlalchemy import JSON, Column, DateTime, ForeignKey, Integer, Numeric, String, create_engine, event, func, select, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
+from sqlalchemy.ext.mutable import MutableDict
 from sqlalchemy.orm import Session, declarative_base, joinedload, query_expression, relationship, selectinload, with_expression
+from sqlalchemy.orm.attributes import flag_modified
 from support import MariaDb, Missing, temporary_folder
 
 Base = declarative_base()
@@ -24,6 +26,7 @@ class User(Base):
     __tablename__ = "corpus_user"
     id, credits, kind = Column(Integer, primary_key=True), Column(Integer, default=0), Column(String(9))
     price, seen, extra = Column(Numeric(6, 2)), Column(DateTime), Column(JSON)
+    tracked = Column(MutableDict.as_mutable(JSON))
     computed = query_expression()
     orders = relationship("Order", back_populates="user")
     __mapper_args__ = {"polymorphic_on": kind, "polymorphic_identity": "user", "with_polymorphic": "*"}  # noqa: RUF012
@@ -154,6 +157,72 @@ def test_E5_a_write_over_an_unseen_commit_is_refused_before_it_is_sent(engine, m
             session.commit()
         assert "UPDATE" not in sent
     assert not memory.is_held("a")
+
+
+def set_json(engine, column, value):
+    with Session(engine) as session, session.begin():
+        setattr(session.get(User, 1), column, value)
+
+
+def json_of(engine, column):
+    with Session(engine) as session:
+        return getattr(session.get(User, 1), column)
+
+
+def test_E5_a_query_keeps_a_change_in_place_that_is_flagged_later(engine, lock):
+    set_json(engine, "extra", {"a": 1})
+    with Session(engine) as session:
+        user = session.get(User, 1)
+        with lock:
+            user.extra["b"] = 2
+            session.scalars(select(User)).all()
+            flag_modified(user, "extra")
+        session.commit()
+    assert json_of(engine, "extra") == {"a": 1, "b": 2}
+
+
+@each_database
+@pytest.mark.parametrize("column", ["extra", "tracked"])
+def test_E5_a_change_in_place_is_refused_only_over_an_unseen_commit(engine, lock, column):
+    def count(user):
+        getattr(user, column)["n"] += 1
+        flag_modified(user, column)
+
+    set_json(engine, column, {"n": 0})
+    with Session(engine, expire_on_commit=False) as session:
+        user = session.get(User, 1)
+        for _ in range(2):
+            with lock:
+                count(user)
+            session.commit()
+        set_json(engine, column, {"n": 10})
+        with lock:
+            count(session.scalar(select(User).filter_by(id=1)))
+        session.commit()
+        assert json_of(engine, column) == {"n": 11}
+
+        set_json(engine, column, {"n": 20})
+        with lock:
+            count(user)
+        with pytest.raises(claviger.RejectedError, match="would be lost"):
+            session.commit()
+    assert json_of(engine, column) == {"n": 20}
+
+
+def test_E5_a_copy_of_a_changed_value_and_a_write_after_an_expiry_are_not_refused(engine, lock):
+    set_json(engine, "extra", {"a": [1]})
+    with Session(engine) as session:
+        user = session.get(User, 1)
+        with lock:
+            user.extra["a"].append(2)
+            user.extra = {**user.extra, "b": 1}
+        session.commit()
+        assert json_of(engine, "extra") == {"a": [1, 2], "b": 1}
+        set_json(engine, "extra", {})
+        with lock:
+            user.extra = {"c": 1}
+        session.commit()
+    assert json_of(engine, "extra") == {"c": 1}
 
 
 def test_E5_a_function_that_has_only_received_its_object_is_checked_too(engine, lock, threads):
