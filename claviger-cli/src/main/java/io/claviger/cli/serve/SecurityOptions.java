@@ -40,7 +40,7 @@ final class SecurityOptions {
             description = "believe the X-Forwarded-For of these IPs or networks")
     private List<String> proxies = List.of();
 
-    @Option(name = "--insecure", description = "accept unprotected hosts, proxies and nodes")
+    @Option(name = "--insecure", description = "trust all hosts, proxies, nodes and local users")
     boolean insecure;
 
     /**
@@ -55,7 +55,7 @@ final class SecurityOptions {
         if (password.isPresent() && passwordFile.isPresent()) {
             throw new BadOptionException(PASSWORD, "cannot be combined with --password-file");
         }
-        Security.Builder security = Security.builder().insecure(insecure);
+        Security.Builder security = Security.builder().insecure(insecure).distinguishLocalUsers();
         certificate.ifPresent(file -> security.tls(file, key.orElseThrow()));
         clientCa.ifPresent(security::clientCa);
         passwordFile.ifPresent(security::passwordFile);

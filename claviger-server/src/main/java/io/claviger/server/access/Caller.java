@@ -11,6 +11,7 @@ import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -35,11 +36,20 @@ public final class Caller {
     private static final Identity REMOVED =
             new Identity("removed", Identity.Credentials.NONE, List.of(), Identity.Limits.NONE);
 
+    private static final Identity LOCAL_USER = new Identity(
+            "local",
+            Identity.Credentials.NONE,
+            List.of(new Permission("*", Set.of(AccessRole.LOCK), 0)),
+            Identity.Limits.NONE);
+
     private final @Nullable ReloadingAccessFile file;
     private final Function<AccessRules, Optional<Identity>> credential;
     private final String name;
     private final String address;
     private volatile CachedIdentity cached;
+
+    /** The command that gives all roles to a {@linkplain #localUser local user}; empty for other callers. */
+    private final String joinCommand;
 
     /** The caller's entry in one version of the file. */
     private record CachedIdentity(@Nullable AccessRules rules, Identity identity) {}
@@ -49,10 +59,21 @@ public final class Caller {
             Function<AccessRules, Optional<Identity>> credential,
             String name,
             CachedIdentity cached) {
+        this(file, credential, name, cached, "");
+    }
+
+    private Caller(
+            @Nullable ReloadingAccessFile file,
+            Function<AccessRules, Optional<Identity>> credential,
+            String name,
+            CachedIdentity cached,
+            String joinCommand) {
+        this.joinCommand = joinCommand;
         this.file = file;
         this.credential = credential;
         this.name = name;
-        this.address = name.isEmpty() || name.equals(Identity.SHARED) ? "" : IDENTITY_PREFIX + name;
+        this.address =
+                name.isEmpty() || name.equals(Identity.SHARED) || !joinCommand.isEmpty() ? "" : IDENTITY_PREFIX + name;
         this.cached = cached;
     }
 
@@ -66,6 +87,39 @@ public final class Caller {
         return credential
                 .apply(rules)
                 .map(identity -> new Caller(file, credential, identity.name(), new CachedIdentity(rules, identity)));
+    }
+
+    /**
+     * Returns an ordinary user of a server without credentials. It has the role {@code lock} for all names, and may read the
+     * status. Its sessions, labels and limits are the same as those of {@link #UNRESTRICTED}.
+     *
+     * @param user its name, if that is known
+     * @param group the group whose members have all roles
+     */
+    public static Caller localUser(Optional<String> user, String group) {
+        return new Caller(
+                null,
+                rules -> Optional.empty(),
+                user.orElse("this user"),
+                new CachedIdentity(null, LOCAL_USER),
+                "sudo usermod -aG " + group + " " + user.orElse("$USER"));
+    }
+
+    /** Returns whether this is a {@link #localUser}. */
+    public boolean isLocalUser() {
+        return !joinCommand.isEmpty();
+    }
+
+    /** Returns whether the caller's roles must be checked. */
+    public boolean isRestricted() {
+        return isNamed() || isLocalUser();
+    }
+
+    /** Returns the sentence that tells how the caller can get a role. */
+    public String remedy(String role) {
+        return isLocalUser()
+                ? "Only root and the server's group may do that. To join it: " + joinCommand
+                : "Add the role " + role + " to the access file";
     }
 
     /** Returns the name of the identity; empty for {@link #UNRESTRICTED}. */
@@ -176,6 +230,11 @@ public final class Caller {
     /** Returns whether the caller may see everything: also sessions, totals, metrics and the nodes of a cluster. */
     public boolean maySeeServer() {
         return mayAll(AccessRole.READ);
+    }
+
+    /** Returns whether the caller may see the totals, the metrics and the nodes of a cluster. */
+    public boolean maySeeStatus() {
+        return isLocalUser() || maySeeServer();
     }
 
     /** Returns the cycle of a deadlock as the caller may see it. One wait stands for each run of hidden ones. */

@@ -50,7 +50,7 @@ public final class NodeStatusService {
      * @param executor describes the server
      */
     public CompletionStage<Views.Server> server(Caller caller, long ratesAfter, Executor executor) {
-        RequestDeniedException.throwUnlessAllowed(gate, caller, Operation.SEE_SERVER, "read the status of the server");
+        RequestDeniedException.throwUnlessAllowed(gate, caller, Operation.SEE_STATUS, "read the status of the server");
         if (server.cluster().nodes().isEmpty()) {
             return CompletableFuture.completedFuture(server(ratesAfter));
         }
@@ -61,7 +61,7 @@ public final class NodeStatusService {
 
     /** Returns the nodes of the cluster with their states, as {@code claviger cluster status} shows them to the caller. */
     public List<Response.Node> nodeStates(Caller caller) {
-        return caller.maySeeServer() ? server.cluster().states() : List.of();
+        return caller.maySeeStatus() ? server.cluster().states() : List.of();
     }
 
     private Views.Server server(long ratesAfter) {
@@ -101,7 +101,7 @@ public final class NodeStatusService {
      * @param executor writes the text
      */
     public CompletionStage<String> metrics(Caller caller, String contentType, Executor executor) {
-        RequestDeniedException.throwUnlessAllowed(gate, caller, Operation.SEE_SERVER, "read the metrics");
+        RequestDeniedException.throwUnlessAllowed(gate, caller, Operation.SEE_STATUS, "read the metrics");
         CompletionStage<?> jobs =
                 jobMetrics.refresh(() -> scans.runWithoutSlot(JobMetricsCache.JobStats::read, JobMetricsCache.MAX_AGE));
         return sequencer
@@ -113,7 +113,7 @@ public final class NodeStatusService {
 
     /** Returns the metrics of this node alone. Needs no leader. */
     public String nodeMetrics(Caller caller, Map<String, Instant> certificateExpiry) {
-        RequestDeniedException.throwUnlessAllowed(gate, caller, Operation.SEE_SERVER, "read the metrics");
+        RequestDeniedException.throwUnlessAllowed(gate, caller, Operation.SEE_STATUS, "read the metrics");
         return server.cluster().nodeMetrics(certificateExpiry);
     }
 

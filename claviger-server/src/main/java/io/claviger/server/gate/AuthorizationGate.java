@@ -201,7 +201,7 @@ public final class AuthorizationGate {
          * an {@link Command.Acquire}.
          */
         public CompletionStage<Event.Reply> submitBeyondLimits(Command command) {
-            return caller.isNamed() ? sequencer.submit(owned(command), roleCheck) : sequencer.submit(command);
+            return caller.isRestricted() ? sequencer.submit(owned(command), roleCheck) : sequencer.submit(command);
         }
 
         /** Returns and records the denial that a command would get for lack of a role. Must be called in a query. */

@@ -21,8 +21,17 @@ public enum Operation {
     READ_RECORD("read", AccessRole.READ),
     /** Puts or deletes a record. */
     WRITE_RECORD("write", AccessRole.WRITE),
-    /** Reads sessions, totals, metrics or nodes. Instead of a name, it takes a phrase such as "list the sessions". */
+    /**
+     * Lists the records with a prefix. An identity gets those that it may see. A local user has no names of its own, so it is
+     * refused, rather than told that there are none.
+     */
+    LIST_RECORDS("list the records that begin with", AccessRole.READ),
+    /** Reads the events of all locks, by the same rule. It takes a phrase, like {@link #SEE_SERVER}. */
+    LIST_EVENTS("", AccessRole.READ),
+    /** Reads the sessions. Instead of a name, it takes a phrase such as "list the sessions". */
     SEE_SERVER("", AccessRole.READ),
+    /** Reads totals, metrics or nodes. It takes a phrase too. */
+    SEE_STATUS("", AccessRole.READ),
     /** Changes the cluster, or stops the server. Instead of a name, it takes a phrase such as "stop the server". */
     CHANGE_SERVER("", AccessRole.ADMIN);
 
@@ -48,6 +57,12 @@ public enum Operation {
             case SEE_LOCK -> caller.maySeeLock(name);
             case READ_RECORD -> caller.maySeeRecord(name);
             case WRITE_RECORD -> caller.mayOnRecord(role, name);
+            case LIST_RECORDS ->
+                !caller.isLocalUser()
+                        || name.startsWith(JobAndPoolNames.ONCE_PREFIX)
+                        || name.startsWith(JobAndPoolNames.POOL_PREFIX);
+            case LIST_EVENTS -> !caller.isLocalUser();
+            case SEE_STATUS -> caller.maySeeStatus();
             case SEE_SERVER, CHANGE_SERVER -> caller.mayAll(role);
         };
     }
@@ -79,7 +94,7 @@ public enum Operation {
     }
 
     static String message(Caller caller, String action, String role) {
-        return caller.name() + " may not " + action + ". Add the role " + role + " to the access file";
+        return caller.name() + " may not " + action + ". " + caller.remedy(role);
     }
 
     /** Encoding replaces half a surrogate pair, which no protocol could send. */

@@ -130,8 +130,6 @@ final class GrpcConnectionAcceptor extends ChannelInboundHandlerAdapter {
         slot.resize(ConnectionLimiter.PLAIN_BYTES);
         NettyTransport.keepAlive(channel);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        channel.pipeline()
-                .addLast(new NativeConnection(
-                        sessions, machine, guard.authenticator(), false, channel, slot, guard.backlog()));
+        channel.pipeline().addLast(new NativeConnection(sessions, machine, guard, channel, slot));
     }
 }

@@ -31,6 +31,7 @@ public final class Security {
     private final @Nullable Path accessFile;
     private final TrustedProxies proxies;
     private final boolean insecure;
+    private final boolean distinguishesUsers;
 
     private Security(Builder builder) {
         Path certificate = builder.certificate;
@@ -43,6 +44,7 @@ public final class Security {
         this.accessFile = builder.accessFile;
         this.proxies = builder.proxies;
         this.insecure = builder.insecure;
+        this.distinguishesUsers = builder.distinguishesUsers;
     }
 
     /** Returns the settings without TLS and without a password. */
@@ -83,6 +85,11 @@ public final class Security {
     /** Returns whether the operator accepts gaps in the protection; see {@link Builder#insecure}. */
     public boolean isInsecure() {
         return insecure;
+    }
+
+    /** Returns whether a client's user decides its roles; see {@link Builder#distinguishLocalUsers}. */
+    boolean distinguishesLocalUsers() {
+        return distinguishesUsers && !insecure && !authenticates();
     }
 
     /** Returns whether the server has a shared password. */
@@ -143,6 +150,7 @@ public final class Security {
         private @Nullable Path accessFile;
         private TrustedProxies proxies = TrustedProxies.NONE;
         private boolean insecure;
+        private boolean distinguishesUsers;
 
         private Builder() {}
 
@@ -222,6 +230,15 @@ public final class Security {
          */
         public Builder insecure(boolean acceptsGaps) {
             this.insecure = acceptsGaps;
+            return this;
+        }
+
+        /**
+         * Lets only root, the server's user and its group have all roles, as {@code claviger serve} does. Other users get the
+         * role {@code lock}. It has no effect with credentials or {@link #insecure}, and needs Linux and native access.
+         */
+        public Builder distinguishLocalUsers() {
+            this.distinguishesUsers = true;
             return this;
         }
 

@@ -10,6 +10,7 @@ import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.LocalUsers;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.sequencer.StateMachineLoop;
@@ -149,6 +150,10 @@ public final class TextFront implements Front {
         return guard.authenticator();
     }
 
+    LocalUsers localUsers() {
+        return guard.localUsers();
+    }
+
     AuthorizationGate gate() {
         return gate;
     }
@@ -213,7 +218,6 @@ public final class TextFront implements Front {
     Optional<ChannelHandler> nativeHandler(int firstByte, Channel channel, Slot slot) {
         return nativeSessions == null || firstByte != NativeProtocol.FIRST_BYTE
                 ? Optional.empty()
-                : Optional.of(new NativeConnection(
-                        nativeSessions, machine, guard.authenticator(), false, channel, slot, guard.backlog()));
+                : Optional.of(new NativeConnection(nativeSessions, machine, guard, channel, slot));
     }
 }

@@ -9,6 +9,8 @@ import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.security.ClientAuthenticator.AuthResult;
+import io.claviger.server.security.ConnectionSecurityGuard;
+import io.claviger.server.security.LocalUsers;
 import io.claviger.server.security.TlsConnectionShutdown;
 import io.claviger.server.sequencer.StateMachineLoop;
 import io.claviger.wire.NativeProtocol;
@@ -59,6 +61,7 @@ public final class NativeConnection extends ByteToMessageDecoder implements Nati
 
     private final StateMachineLoop machine;
     private final Optional<ClientAuthenticator> password;
+    private final LocalUsers localUsers;
     private final boolean sameUser;
     private final Optional<Caller> peer;
     private volatile @Nullable Caller caller;
@@ -81,31 +84,33 @@ public final class NativeConnection extends ByteToMessageDecoder implements Nati
     /**
      * Creates the handler for a connection that begins with the native protocol.
      *
-     * @param password checks passwords; empty if clients need none
-     * @param sameUser whether the client is a process of the same user on this machine
      * @param slot the connection's slot in the connection limit
      */
     public NativeConnection(
             NativeSessionRegistry sessions,
             StateMachineLoop machine,
-            Optional<ClientAuthenticator> password,
-            boolean sameUser,
+            ConnectionSecurityGuard guard,
             Channel channel,
-            Slot slot,
-            Backlog backlog) {
-        this(sessions, machine, password, sameUser, Optional.empty(), channel, slot, backlog);
+            Slot slot) {
+        this(sessions, machine, guard, guard.authenticator(), false, Optional.empty(), channel, slot);
     }
 
-    /** @param peer the client's identity if it sends no password, derived from its user on a Unix socket */
+    /**
+     * @param password checks passwords; empty if clients need none
+     * @param sameUser whether the client is a process of the same user on this machine
+     * @param peer the client's identity if it sends no password, derived from its user on a Unix socket
+     */
     NativeConnection(
             NativeSessionRegistry sessions,
             StateMachineLoop machine,
+            ConnectionSecurityGuard guard,
             Optional<ClientAuthenticator> password,
             boolean sameUser,
             Optional<Caller> peer,
             Channel channel,
-            Slot slot,
-            Backlog backlog) {
+            Slot slot) {
+        Backlog backlog = guard.backlog();
+        this.localUsers = peer.isPresent() ? LocalUsers.TRUSTED : guard.localUsers();
         this.peer = peer;
         this.machine = machine;
         this.password = password;
@@ -303,7 +308,9 @@ public final class NativeConnection extends ByteToMessageDecoder implements Nati
     @Override
     public void authenticate(String attempt, Runnable accepted) {
         if (password.isEmpty()) {
-            accept(Caller.UNRESTRICTED, accepted);
+            localUsers
+                    .of(channel.localAddress(), channel.remoteAddress())
+                    .thenAccept(user -> machine.run(() -> accept(user.get(), accepted)));
             return;
         }
         Optional<Caller> known =

@@ -128,7 +128,7 @@ public final class UnixSocketServer implements AutoCloseable {
         Optional<ClientAuthenticator> password = guard.access().flatMap(file -> guard.authenticator());
         channel.pipeline()
                 .addLast(new NativeConnection(
-                        sessions, machine, password, administrator, peer, channel, slot.get(), guard.backlog()));
+                        sessions, machine, guard, password, administrator, peer, channel, slot.get()));
     }
 
     private synchronized void applyAccessFile(ReloadingAccessFile file) {

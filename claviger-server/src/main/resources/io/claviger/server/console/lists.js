@@ -1,12 +1,12 @@
 // The lists: locks, sessions, records and events. The server searches, sorts and pages.
 import {Chip, Example, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, SESSION_PER_REQUEST, Table, Top, Who,
-  limitUsage, parameter, searching, unlessReadsAll, url} from './parts.js';
+  lacksRole, limitUsage, parameter, searching, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
 import {clock, command, count, details, many, person, plain, shown, size, stamp, whole} from './text.js';
 
 /** The denial of a view that would always be empty without the role read. */
-const unlessReadsSome = what => () => state.me.reads_some ? '' : `To see ${what}, an identity needs the role read`;
+const unlessReadsSome = what => () => state.me.reads_some ? '' : lacksRole(`see ${what}`, 'read');
 
 /** A time that the server counts down. */
 const left = seconds => seconds == null ? '' : whole(seconds * 1000 - lasting(0));

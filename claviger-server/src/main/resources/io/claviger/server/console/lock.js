@@ -1,5 +1,5 @@
 // One lock: why clients wait, who is next, what happened before, and how to revoke the lock.
-import {Command, Lease, Table, Who, isDetached, limitUsage, url, unlisted} from './parts.js';
+import {Command, Lease, Table, Who, isDetached, lacksRole, limitUsage, url, unlisted} from './parts.js';
 import {html, useEffect, useRef} from './preact.js';
 import {ask, began, lasting, load, now, state, update} from './state.js';
 import {command, count, details, isHiddenWait, isLdlmClient, isRunCommand, many, person, plain, shown, stamp, whole} from './text.js';
@@ -112,7 +112,7 @@ function Past({name, events, holders}) {
         <div class="dim">${event.client && html`<${Who} client=${event.client} />`}${details(event) && html`, ${shown(details(event))}`}</div></div></li>`)}</ul>
     ${events.length ? html`<a class="more" href=${'#/events?' + new URLSearchParams({lock: name})}>All events of this lock</a>`
       : html`<p class="note">${state.data.may_read_history ? 'No earlier events. Grants of less than a second are not recorded.'
-        : 'To see earlier events, an identity needs the role read for this lock.'}</p>`}</section>`;
+        : lacksRole('see earlier events', 'read for this lock')}</p>`}</section>`;
 }
 
 export const lock = {
@@ -128,7 +128,7 @@ export const lock = {
         ${stop && html`<button class="btn danger end" onclick=${() => askToStop(lock.holders[0])}>Force release…</button>`}</div>
       <p class="why">${lock ? shown(why(state.data)) : 'This lock is free. No client holds it or waits for it.'}</p>
       ${lock?.holders.length > 0 && !state.data.may_unlock
-        && html`<p class="sub">To force a release, an identity needs the role admin for this lock.</p>`}
+        && html`<p class="sub">${lacksRole('force a release', 'admin for this lock')}</p>`}
       ${lock ? html`<div class="split"><div>${lock.holders.length > 0 && html`<${Holders} lock=${lock} />`}
           ${lock.waiting > 0 && html`<${Queue} lock=${lock} />`}</div><aside><${Past} name=${name} events=${events} holders=${lock.holders} /></aside></div>`
         : html`<div class="narrow"><${Past} name=${name} events=${events} holders=${[]} /></div>`}`;

@@ -73,7 +73,7 @@ const Starts = ({events, cluster}) => html`<section><h2>${cluster ? 'Elections a
 
 export const server = {
   tab: () => state.outage || state.server?.nodes.length ? 'Cluster' : 'Server',
-  denial: unlessReadsAll('the server'),
+  denial: () => state.me.remedy ? '' : unlessReadsAll('the server')(),
   path: () => 'server?rates_after=' + (state.rates.at(-1)?.time_millis ?? 0),
   command: () => `claviger ${state.data.nodes.length ? 'cluster status' : 'status'}${url()}`,
   content() {

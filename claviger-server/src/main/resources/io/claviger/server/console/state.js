@@ -232,7 +232,7 @@ async function fetchView(asked) {
   if (view.extra) fetchExtra(view.extra(asked), state.extra);
   const [answer, server, full, warnings] = await Promise.all([
     ask(view.path(asked)),
-    me.reads_all ? state.server ?? ask('server?rates_after=' + Number.MAX_SAFE_INTEGER) : null,
+    me.reads_all || me.remedy ? state.server ?? ask('server?rates_after=' + Number.MAX_SAFE_INTEGER) : null,
     shortage(),
     recordWarnings(),
   ]);

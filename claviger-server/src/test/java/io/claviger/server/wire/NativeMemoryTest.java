@@ -14,8 +14,8 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.AuthorizationGate;
 import io.claviger.server.history.LockEventHistory;
-import io.claviger.server.limits.Backlog;
 import io.claviger.server.limits.ConnectionLimiter;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.InMemorySequencer;
 import io.claviger.server.sequencer.StateMachineLoop;
@@ -94,11 +94,9 @@ class NativeMemoryTest {
                 .addLast(new NativeConnection(
                         sessions(through),
                         new StateMachineLoop(channel.eventLoop()),
-                        Optional.empty(),
-                        false,
+                        ConnectionSecurityGuard.none(),
                         channel,
-                        new ConnectionLimiter(1, false).tryAdmit(null, () -> {}).orElseThrow(),
-                        new Backlog()));
+                        new ConnectionLimiter(1, false).tryAdmit(null, () -> {}).orElseThrow()));
         channel.writeInbound(
                 Unpooled.wrappedBuffer(new byte[] {(byte) NativeProtocol.FIRST_BYTE, NativeProtocol.VERSION}));
         send(1, new Request.Open("", TTL, "test"));

@@ -3,7 +3,11 @@ package io.claviger.server.cluster.port;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.ServerAddress;
+import io.claviger.server.access.AccessRole;
+import io.claviger.server.access.Caller;
+import io.claviger.server.limits.LogRateLimiter;
 import io.claviger.server.net.FaultLogger;
+import io.claviger.server.security.LocalUsers;
 import io.claviger.server.security.NodeTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -52,6 +56,8 @@ public final class PeerTransport {
 
     private final Member self;
     private final Duration electionTimeout;
+    private final LocalUsers users;
+    private final LogRateLimiter userWarning = new LogRateLimiter();
     private final PeerChannelFactory channels;
     private final PeerQueryClient queryClient;
     private final Map<String, Member> redirected = new ConcurrentHashMap<>();
@@ -71,8 +77,15 @@ public final class PeerTransport {
         void disconnected(String peer);
     }
 
-    /** Creates a port that does not listen yet. {@code tls} is null for a port without TLS. */
-    public PeerTransport(Member self, InetSocketAddress bound, @Nullable NodeTls tls, Duration electionTimeout) {
+    /**
+     * Creates a port that does not listen yet.
+     *
+     * @param tls null for a port without TLS
+     * @param users decides which users may act as a node: those with all roles
+     */
+    public PeerTransport(
+            Member self, InetSocketAddress bound, @Nullable NodeTls tls, Duration electionTimeout, LocalUsers users) {
+        this.users = users;
         this.self = self;
         this.electionTimeout = electionTimeout;
         this.channels = new PeerChannelFactory(self.address(), bound, tls, electionTimeout);
@@ -81,7 +94,12 @@ public final class PeerTransport {
 
     /** Creates a port that will listen on the address that other nodes use. */
     public PeerTransport(Member self, @Nullable NodeTls tls, Duration electionTimeout) {
-        this(self, new InetSocketAddress(self.address().host(), self.address().port()), tls, electionTimeout);
+        this(
+                self,
+                new InetSocketAddress(self.address().host(), self.address().port()),
+                tls,
+                electionTimeout,
+                LocalUsers.TRUSTED);
     }
 
     /** Returns the id of this node, and the address at which other nodes reach it. */
@@ -146,7 +164,20 @@ public final class PeerTransport {
         if (unidentified.size() > MAX_UNIDENTIFIED) {
             unidentified.remove().close();
         }
+        channel.config().setAutoRead(false);
+        users.of(channel.localAddress(), channel.remoteAddress()).thenAccept(user -> admit(channel, user.get()));
         return handler;
+    }
+
+    private void admit(Channel channel, Caller user) {
+        if (!user.isLocalUser()) {
+            channel.config().setAutoRead(true);
+            return;
+        }
+        if (userWarning.isDue()) {
+            log.warn("Refused: {} may not act as a node. {}", user, user.remedy(AccessRole.ADMIN.word()));
+        }
+        channel.close();
     }
 
     /** A connection that another node has opened. */

@@ -1,10 +1,10 @@
 package io.claviger.server.cluster.relay;
 
 import io.claviger.server.cluster.relay.LeaderRoute.RolePeriod;
-import io.claviger.server.limits.ConnectionLimiter;
 import io.claviger.server.limits.ConnectionLimiter.Slot;
 import io.claviger.server.limits.RelayedClientRegistry;
 import io.claviger.server.net.Front;
+import io.claviger.server.security.ConnectionSecurityGuard;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -51,7 +51,7 @@ public final class RoutingClientPort implements Front {
     private static final long STANDBY_TIMEOUT_SECONDS = 10;
 
     private final String name;
-    private final ConnectionLimiter connectionLimiter;
+    private final ConnectionSecurityGuard guard;
     private final LeaderRoute route;
     private final Channel listener;
     private final ChannelGroup relayed = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
@@ -66,13 +66,13 @@ public final class RoutingClientPort implements Front {
      */
     public RoutingClientPort(
             String name,
-            ConnectionLimiter connectionLimiter,
+            ConnectionSecurityGuard guard,
             ServerBootstrap bootstrap,
             InetSocketAddress address,
             LeaderRoute route)
             throws IOException {
         this.name = name;
-        this.connectionLimiter = connectionLimiter;
+        this.guard = guard;
         this.route = route;
         ChannelFuture bound = bootstrap
                 .option(ChannelOption.AUTO_READ, false)
@@ -119,7 +119,7 @@ public final class RoutingClientPort implements Front {
         // An address is null if the client has already disconnected.
         Optional<Slot> slot = client.remoteAddress() == null || client.localAddress() == null
                 ? Optional.empty()
-                : connectionLimiter.tryAdmit(client.remoteAddress(), () -> {});
+                : guard.connections().tryAdmit(client.remoteAddress(), () -> {});
         if (slot.isEmpty()) {
             client.unsafe().closeForcibly();
             return;
@@ -127,7 +127,10 @@ public final class RoutingClientPort implements Front {
         slot.get().markRelayed();
         PendingConnection pending = new PendingConnection(acceptor, client, slot.get());
         waiting.add(pending);
-        route.await(pending.loop, pending);
+        guard.localUsers().of(client.localAddress(), client.remoteAddress()).thenAccept(user -> {
+            pending.isOrdinaryUser = user.get().isLocalUser();
+            route.await(pending.loop, pending);
+        });
     }
 
     private @Nullable Consumer<Channel> ownFront(ClientPortRole role) {
@@ -143,6 +146,7 @@ public final class RoutingClientPort implements Front {
         private final ChannelHandlerContext acceptor;
         private final Channel client;
         private final Slot slot;
+        private volatile boolean isOrdinaryUser;
 
         PendingConnection(ChannelHandlerContext acceptor, Channel client, Slot slot) {
             this.acceptor = acceptor;
@@ -174,7 +178,11 @@ public final class RoutingClientPort implements Front {
                 leader.close();
                 return;
             }
-            leader.write(Unpooled.wrappedBuffer(RelayedClientRegistry.header(key, host(client.remoteAddress()))));
+            InetAddress from = host(client.remoteAddress());
+            leader.write(Unpooled.wrappedBuffer(
+                    isOrdinaryUser
+                            ? RelayedClientRegistry.ordinaryUserHeader(key, from)
+                            : RelayedClientRegistry.header(key, from)));
             onEventLoop(() -> {
                 client.closeFuture().addListener(closed -> slot.release());
                 client.pipeline().addLast(new RelayLoopGuard(), new RelayHandler(client));

@@ -79,7 +79,7 @@ class ClientTunnelsTest {
         ofFollower.listen(question -> "", new NoCalls());
         RoutingClientPort relay = new RoutingClientPort(
                 "text",
-                ConnectionSecurityGuard.none().connections(),
+                ConnectionSecurityGuard.none(),
                 NettyTransport.bootstrap(clientLoop),
                 new InetSocketAddress(LOOPBACK, 0),
                 new LeaderRoute(clientLoop, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT));

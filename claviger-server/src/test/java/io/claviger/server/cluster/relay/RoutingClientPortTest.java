@@ -42,7 +42,7 @@ class RoutingClientPortTest {
     private final LeaderRoute route = new LeaderRoute(loops, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
     private final RoutingClientPort port = new RoutingClientPort(
             "text",
-            ConnectionSecurityGuard.none().connections(),
+            ConnectionSecurityGuard.none(),
             NettyTransport.bootstrap(loops),
             new InetSocketAddress(LOOPBACK, 0),
             route);
