@@ -15,15 +15,15 @@ import java.util.List;
 /**
  * The row of {@code claviger_control}, with the server's clock and id. A read returns it beside its rows.
  *
- * <p>A database can lack grants that it has confirmed. Then no client writes until every session has expired (SPEC M3).
+ * <p>A database can lack grants that it has confirmed. Then no client grants a lock or writes a record until every session has expired (SPEC M3).
  * This pause has three causes:
  *
  * <ul>
  *   <li>A replica was promoted. The first client that finds another {@code server_id} writes the pause into this row.
  *   <li>A server that does not flush each commit has started. The pause counts from that start.
  *   <li>A dump was restored, so this row has a time from before the creation of its tables. The pause counts from that
- *       creation. To give a new row such a time, its first client stores the time of the creation or of the oldest
- *       row, with a minus sign.
+ *       creation. A new row has the time of its installation, with a minus sign. If it has 0, its first client stores
+ *       the time of the creation or of the oldest row.
  * </ul>
  *
  * @param now the server's clock. All times are microseconds since 1970

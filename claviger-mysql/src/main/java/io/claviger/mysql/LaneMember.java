@@ -32,6 +32,11 @@ interface LaneMember {
         return false;
     }
 
+    /** Returns whether this member takes part in a step on this row during the pause (SPEC M3). Such a step grants nothing. */
+    default boolean goesOnInPause(LockRow row) {
+        return false;
+    }
+
     /** Applies commands to the engine, and returns the action for the case that the step succeeds. It must tell no caller before that. */
     Runnable advance(Step step);
 

@@ -1,6 +1,7 @@
 package io.claviger.mysql;
 
 import io.claviger.RejectedException;
+import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.failure.ConnectDetails;
 import io.claviger.mysql.LaneMember.Kind;
@@ -137,7 +138,7 @@ final class Lanes {
 
         private TimeSource.@Nullable Timer timer;
 
-        /** While a step runs, only it writes this field, and uses the next four. */
+        /** While a step runs, only it writes this field, and uses the next five. */
         private volatile @Nullable KnownRow known;
 
         /** The last state of the row that this lane has read or written. */
@@ -151,6 +152,9 @@ final class Lanes {
 
         /** Whether the last step has found waiters, or has failed. Such a name could make a shared write fail. */
         private boolean isTroubled;
+
+        /** The pause, if the last step has left out some members for it. */
+        private @Nullable UnavailableException pause;
 
         Lane(String name) {
             this.name = name;
@@ -221,6 +225,7 @@ final class Lanes {
         private List<LaneMember> beginStep() {
             synchronized (Lanes.this) {
                 isWoken = false;
+                pause = null;
                 return live();
             }
         }
@@ -257,11 +262,37 @@ final class Lanes {
                 return step(table, witnessed.get(), live, sent, () -> {});
             }
             Optional<Witness.Freed> candidate = witness.candidate();
-            Row read = table.readToWrite(id, sessionTtl, mayGrant);
+            Row read = table.readForStep(id, mayGrant);
+            try {
+                table.requireNoPause(read.control(), sessionTtl);
+            } catch (UnavailableException paused) {
+                return stepInPause(table, new LockRow(read), live, sent, paused);
+            }
             return step(table, read, live, sent, () -> {
                 table.requireNoRestore(read, sessionTtl);
                 candidate.ifPresent(freed -> witness.checked(freed, read.control()));
             });
+        }
+
+        /** Renews and releases during the pause, so that {@code ALTER TABLE}, which looks like a restore, costs no lock. */
+        private List<Runnable> stepInPause(
+                RowTable table, LockRow row, List<LaneMember> live, SendTime sent, UnavailableException paused)
+                throws SQLException {
+            List<LaneMember> going =
+                    live.stream().filter(member -> member.goesOnInPause(row)).toList();
+            Step step = new Step(row, sent, going.stream().anyMatch(member -> member.heartbeatInNanos() <= 0));
+            List<Runnable> results = new ArrayList<>(advance(going, step));
+            if (going.isEmpty() || row.hasGranted()) {
+                throw paused;
+            }
+            write(table, step, going, /* isChecked= */ false);
+            known = null;
+            freed = null;
+            live.stream()
+                    .filter(member -> !going.contains(member))
+                    .forEach(member -> results.add(() -> member.failed(paused)));
+            pause = going.size() < live.size() ? paused : null;
+            return results;
         }
 
         /** Does the rest of a step. {@code sent} must precede the read, because leases count from it (SPEC S7). */
@@ -322,7 +353,8 @@ final class Lanes {
             synchronized (Lanes.this) {
                 isRunning = false;
                 List<LaneMember> live = live();
-                long next = failure != null ? retryNanos(failure) : isWoken ? 0 : nextStepNanos(live);
+                Throwable obstacle = failure == null ? pause : failure;
+                long next = obstacle != null ? retryNanos(obstacle) : isWoken ? 0 : nextStepNanos(live);
                 if (next > 0 && !live.isEmpty()) {
                     timer = time.schedule(this::wake, next);
                     return;

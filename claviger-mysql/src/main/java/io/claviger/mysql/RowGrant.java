@@ -97,6 +97,12 @@ final class RowGrant implements Grant, LaneMember {
         return Kind.GRANT;
     }
 
+    /** The pause protects against holders that the table lacks. No lock has got another holder while this one was valid. */
+    @Override
+    public boolean goesOnInPause(LockRow row) {
+        return leftNanos() > 0 && session.isUpToDateIn(row);
+    }
+
     @Override
     public Runnable advance(Step step) {
         LockRow row = step.row();

@@ -65,6 +65,11 @@ final class RowRelease implements LaneMember {
     }
 
     @Override
+    public boolean goesOnInPause(LockRow row) {
+        return handOff.isEmpty() && row.machine().waiterCount() == 0;
+    }
+
+    @Override
     public Runnable advance(Step step) {
         LockRow row = step.row();
         // A caller that has given up never gets the ticket.

@@ -12,6 +12,7 @@ import io.claviger.spi.Validity;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,9 @@ final class RowSession {
 
     /** The last step that has tried to open or renew the session. */
     private volatile @Nullable SendTime lastAttempt;
+
+    /** The control row of the last confirmed renewal. */
+    private volatile @Nullable ControlRow renewedAt;
 
     /** @param minimum the minimum hold time of the request */
     RowSession(MySqlSettings settings, TimeSource time, Optional<Duration> minimum) {
@@ -76,7 +80,25 @@ final class RowSession {
                         isIn(step.row())
                                 ? new Command.RenewSession(origin)
                                 : new Command.OpenSession(origin.session(), SessionKind.TIMED, ttl, key, label));
-        return () -> validity = new Validity(step.sent(), ttl);
+        return () -> {
+            validity = new Validity(step.sent(), ttl);
+            renewedAt = step.row().read().control();
+        };
+    }
+
+    /**
+     * Returns whether a row has the last confirmed renewal, on the same server. Another server may be a copy, beside which the
+     * session would expire on the real primary.
+     */
+    boolean isUpToDateIn(LockRow row) {
+        ControlRow last = renewedAt;
+        ControlRow present = row.read().control();
+        if (last == null || last.serverId() != present.serverId()) {
+            return false;
+        }
+        long leftNanos = validity.lengthNanos() - TimeUnit.MICROSECONDS.toNanos(present.now() - last.now());
+        return row.machine().sessions().stream()
+                .anyMatch(stored -> stored.id() == origin.session() && stored.leftNanos() >= leftNanos);
     }
 
     /**

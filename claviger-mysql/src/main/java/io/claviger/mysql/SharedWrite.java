@@ -2,7 +2,6 @@ package io.claviger.mysql;
 
 import static io.claviger.mysql.ControlRow.NOW;
 
-import io.claviger.mysql.MySqlErrorClassifier.ConflictException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,16 +28,16 @@ record SharedWrite(String sql, @Nullable Object[] values, int rows) {
     private static final String INSERTED_ROW =
             "SELECT ?, ?, " + DUE + ", " + BYTES + ", " + BYTES + " FROM DUAL WHERE ";
 
-    /** The subquery locks and counts the unchanged rows. A join with a table for each row would cost MariaDB a file for each. */
+    /** The subquery locks and counts the unchanged rows, once, before the first change. */
     private static final String UPDATE = """
-            UPDATE (SELECT COUNT(*) n FROM %1$s FORCE INDEX (PRIMARY) WHERE %2$s FOR UPDATE) unchanged, \
-            %1$s FORCE INDEX (PRIMARY) \
+            UPDATE %1$s FORCE INDEX (PRIMARY) \
             SET stamp = %3$s, version = GREATEST(%3$s, version + 1), due = %4$s, state = %5$s \
-            WHERE unchanged.n = ? AND %2$s""";
+            WHERE (SELECT n FROM (SELECT COUNT(*) n FROM %1$s FORCE INDEX (PRIMARY) WHERE %2$s FOR UPDATE) unchanged) = ? \
+            AND %2$s""";
 
     /** A row of the statement, with its new content. */
     private record Target(Row seen, RowTable.Write next) {
-        /** A guard keeps its stamp and its content, as in {@link RowTable#write}. Only its version grows. */
+        /** A guard keeps its stamp and its content, so that guarded writes cannot starve the heartbeats of their lock. Only its version grows. */
         static Target ofGuard(Row lock) {
             return new Target(
                     lock,
@@ -105,11 +104,12 @@ record SharedWrite(String sql, @Nullable Object[] values, int rows) {
                 ofUnchanged.addAll(List.of(target.seen().id(), target.seen().stamp())));
         ofUnchanged.addAll(common.values());
 
-        List<@Nullable Object> values = new ArrayList<>(ofUnchanged);
+        List<@Nullable Object> values = new ArrayList<>();
         addCases(values, targets, target -> List.of(target.next().stamp()));
         addCases(values, targets, target -> List.of(target.next().version()));
         addCases(values, targets, Target::due);
         addCases(values, targets, Target::state);
+        values.addAll(ofUnchanged);
         values.add((long) count);
         values.addAll(ofUnchanged);
         String sql = UPDATE.formatted(table, isUnchanged, cases("?", count), cases(DUE, count), cases(BYTES, count));
@@ -135,16 +135,8 @@ record SharedWrite(String sql, @Nullable Object[] values, int rows) {
         return String.join(separator, Collections.nCopies(count, part));
     }
 
-    /**
-     * Runs the statement.
-     *
-     * @throws ConflictException if a condition of one of its changes does not hold
-     */
-    void send(MySqlConnection connection) throws SQLException {
-        int written = connection.update(sql, values);
-        if (written == 0) {
-            throw new ConflictException();
-        }
+    /** Checks the number of rows that the statement has written, which is not 0. */
+    void check(int written) throws SQLException {
         if (written != rows) {
             // No known server does this. Like after a lost response, each task then finds out its own outcome.
             throw new SQLException("a shared statement has written " + written + " of its " + rows

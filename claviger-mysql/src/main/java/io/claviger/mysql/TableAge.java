@@ -13,13 +13,28 @@ final class TableAge {
     static final long UNKNOWN = 0;
 
     /**
-     * A join with the column {@code y}, the time in seconds. Its parameter is the database. SQL firewalls accept {@code
-     * information_schema} here, but not in the subquery of a column. Without the limit, MariaDB opens all tables.
+     * A join with the time of the creation: {@code ct} in the session's zone, and {@code cs} in seconds. Its parameter is the
+     * database. SQL firewalls accept {@code information_schema} here, but not in the subquery of a column. Without the limit,
+     * MariaDB opens all tables.
      */
-    static final String JOIN = " LEFT JOIN (SELECT UNIX_TIMESTAMP(create_time) y FROM information_schema.tables"
-            + " WHERE table_schema = ? AND table_name = 'claviger' LIMIT 1) o ON TRUE";
+    static final String JOIN =
+            " LEFT JOIN (SELECT create_time ct, UNIX_TIMESTAMP(create_time) cs FROM information_schema.tables"
+                    + " WHERE table_schema = ? AND table_name = 'claviger' LIMIT 1) o ON TRUE";
+
+    /**
+     * MariaDB tells only the local time, and one hour occurs twice at the end of daylight saving. The later meaning counts once it
+     * has come, so a restore in that hour causes a second pause at worst.
+     */
+    private static final String LATEST_MEANING =
+            "CASE WHEN FROM_UNIXTIME(cs + 3600) = ct AND cs + 3600 <= UNIX_TIMESTAMP() THEN cs + 3600"
+                    + " WHEN cs > UNIX_TIMESTAMP() AND FROM_UNIXTIME(cs - 3600) = ct THEN cs - 3600 ELSE cs END";
 
     private volatile long created = UNKNOWN;
+
+    /** Returns the column {@code y} for {@link #JOIN}, with the time in seconds since 1970. */
+    static String column(Location location) {
+        return (location.isMariaDb() ? LATEST_MEANING : "cs") + " y";
+    }
 
     /** Returns the time of the creation, in microseconds since 1970, rounded down to a second. */
     long created() {
@@ -32,7 +47,7 @@ final class TableAge {
 
     /**
      * Lets a time count unless it is {@link #UNKNOWN}, and returns the one that counts. Only grants and new connections do
-     * this, so that {@code OPTIMIZE TABLE} alone costs no holder its lock.
+     * this.
      */
     long accept(long time) {
         if (time == UNKNOWN) {

@@ -22,6 +22,7 @@ CREATE TABLE IF NOT EXISTS claviger_control (
 ) ENGINE=InnoDB;
 
 INSERT INTO claviger_control (id, format_version, server_id, synchronous, pause_seconds, paused_until)
-VALUES (1, 1, @@server_id, FALSE, 30, 0) ON DUPLICATE KEY UPDATE id = 1;
+VALUES (1, 1, @@server_id, FALSE, 30, -TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)))
+ON DUPLICATE KEY UPDATE id = 1;
 
 COMMIT;

@@ -49,7 +49,7 @@ abstract class InVirtualDatabase {
 
     /** Returns whether a statement writes a lock or a record. The check of a new connection has writes that change nothing. */
     static boolean isWrite(String sql) {
-        return sql.matches("(UPDATE \\S+ r|INSERT INTO \\S+ \\(stamp)\\b.*");
+        return sql.matches("(UPDATE \\S+ (SET stamp = \\?|FORCE )|INSERT INTO \\S+ \\(stamp).*");
     }
 
     static SQLException brokenConnection() {

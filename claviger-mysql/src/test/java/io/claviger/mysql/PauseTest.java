@@ -205,7 +205,7 @@ class PauseTest extends InVirtualDatabase {
     void M3_anAdministratorsUnlockGrantsNothingInARestoredTable() {
         sql("DO SLEEP(1)");
         database.setClock(Instant.now().plusSeconds(15));
-        assertThat(a.lock("x").tryAcquire()).isPresent();
+        Lease held = a.lock("x").tryAcquire().orElseThrow();
         CompletableFuture<Lease> next = b.lock("x").acquireAsync();
         database.settle();
         MySqlConfig config = database.config(database.source())
@@ -219,6 +219,7 @@ class PauseTest extends InVirtualDatabase {
                     .hasMessageContaining("the locks pause");
             assertThat(sql("SELECT stamp FROM claviger")).isEqualTo(stamp);
         }
+        var unused = held.releaseAsync();
         database.advance(Duration.ofSeconds(32));
         assertThat(next).isDone();
     }
@@ -255,6 +256,81 @@ class PauseTest extends InVirtualDatabase {
         assertThat(standBy).as("its grant starts the pause").isNotDone();
         database.advance(Duration.ofSeconds(18));
         assertThat(standBy).isDone();
+    }
+
+    @Test
+    void M3_aHolderRenewsAndReleasesDuringThePauseAfterAnAlteredTable() {
+        Lease held = a.lock("x").tryAcquire().orElseThrow();
+        Lease brief = a.lock("brief").tryAcquire().orElseThrow();
+        List<CompletableFuture<Lease>> standBys =
+                List.of(b.lock("x").acquireAsync(), a.lock("x").acquireAsync());
+        database.settle();
+        sql("DO SLEEP(1); ALTER TABLE claviger COMMENT 'locks', FORCE");
+        database.setClock(Instant.now());
+        CompletableFuture<Lease> other = a.lock("y").acquireAsync();
+        database.advance(Duration.ofSeconds(20));
+        assertThat(other).as("the locks pause").isNotDone();
+        assertThat(brief.isValid()).isTrue();
+        CompletableFuture<Void> released = brief.releaseAsync();
+        database.advance(Duration.ofSeconds(1));
+        assertThat(released).isCompleted();
+
+        database.advance(Duration.ofSeconds(20));
+        assertThat(other).isDone();
+        assertThat(held.isValid()).isTrue();
+        assertThat(standBys).noneMatch(CompletableFuture::isDone);
+    }
+
+    @Test
+    void M3_aHolderStopsIfTheRestoredRowLacksItsLastRenewal() {
+        Lease old = a.lock("x").tryAcquire().orElseThrow();
+        sql("CREATE TABLE dump SELECT * FROM claviger");
+        database.advance(Duration.ofSeconds(6));
+        sql("REPLACE INTO claviger SELECT * FROM dump; DROP TABLE dump; " + MySqlSchema.pauseSql());
+        assertThat(secondsUntilGrant(old)).isBetween(30, 31);
+    }
+
+    @Test
+    void M3_aHolderDoesNotRenewOnAnotherServer() {
+        AtomicBoolean isOnCopy = new AtomicBoolean();
+        LockClient client = database.open((connection, sql, statement) -> {
+            try (Statement set = connection.createStatement()) {
+                set.execute("SET server_id = " + (isOnCopy.get() ? "77" : "@@global.server_id"));
+            }
+            return statement.call();
+        });
+        Lease old = client.lock("x").tryAcquire().orElseThrow();
+        isOnCopy.set(true);
+        database.advance(Duration.ofSeconds(16));
+        assertThat(old.isValid()).isFalse();
+    }
+
+    @Test
+    void M3_aDumpFromBeforeTheFirstClientPausesToo() {
+        sql("DROP TABLE claviger_control; " + MySqlSchema.sql() + " DO SLEEP(1); ALTER TABLE claviger FORCE");
+        database.setClock(Instant.now());
+        assertThat(remainingPause()).isPositive();
+    }
+
+    @Test
+    void M3_theAgeOfATableIsNeverInTheFutureOrAnHourTooEarlyWhenTheClocksGoBack() {
+        long change = Instant.parse("2026-10-25T01:00:00Z").getEpochSecond();
+        sql(
+                "REPLACE INTO mysql.time_zone VALUES (9999, 'N'); REPLACE INTO mysql.time_zone_name VALUES ('Autumn', 9999);"
+                        + " REPLACE INTO mysql.time_zone_transition_type VALUES (9999, 0, 3600, 0, 'CET'), (9999, 1, 7200, 1, 'CEST');"
+                        + " REPLACE INTO mysql.time_zone_transition VALUES (9999, 86400, 1), (9999, " + change
+                        + ", 0)");
+        String column = TableAge.column(new Location("", /* isMariaDb= */ true, /* isGalera= */ false, ""));
+        for (long created : List.of(change - 7_200, change - 1_800, change + 1_800, change + 7_200)) {
+            // Depending on the kind of its zone, a server converts a time of that hour to either meaning.
+            for (long converted :
+                    Math.abs(created - change) < 3_600 ? List.of(change - 1_800, change + 1_800) : List.of(created)) {
+                assertThat(sql(
+                                "SET time_zone = 'Autumn', timestamp = %d; SELECT %s FROM (SELECT FROM_UNIXTIME(%d) ct, %d cs) o"
+                                        .formatted(created + 5, column, created, converted)))
+                        .isEqualTo("" + created);
+            }
+        }
     }
 
     @Test

@@ -21,8 +21,7 @@ import java.util.regex.Pattern;
  */
 final class SqlRelay implements AutoCloseable {
     /** A write of a lock or a record. A new connection checks its rights with writes whose condition is false. */
-    private static final Pattern WRITE = Pattern.compile(
-            "(?s)(UPDATE|UPDATE \\(SELECT COUNT\\(\\*\\) n FROM|INSERT INTO) `test`\\.claviger (?!.*FALSE)");
+    private static final Pattern WRITE = Pattern.compile("(?s)(UPDATE|INSERT INTO) `test`\\.claviger (?!.*FALSE)");
 
     private static final Pattern SHARED_WRITE = Pattern.compile("BINARY\\) WHEN|UNION ALL SELECT");
 
