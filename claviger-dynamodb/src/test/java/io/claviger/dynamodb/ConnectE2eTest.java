@@ -24,15 +24,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.SdkResponse;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.DescribeTableResponse;
+import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
+import software.amazon.awssdk.services.dynamodb.model.ListTagsOfResourceRequest;
 import software.amazon.awssdk.services.dynamodb.model.ReplicaDescription;
 import software.amazon.awssdk.services.dynamodb.model.Tag;
 
@@ -113,6 +117,26 @@ class ConnectE2eTest {
         assertThatThrownBy(config.build()::connect)
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("?layout=lynk");
+        AtomicInteger throttled = new AtomicInteger(5);
+        ExecutionInterceptor burst = new ExecutionInterceptor() {
+            @Override
+            public void beforeExecution(Context.BeforeExecution context, ExecutionAttributes attributes) {
+                if (context.request() instanceof ListTagsOfResourceRequest && throttled.getAndDecrement() > 0) {
+                    throw DynamoDbException.builder()
+                            .statusCode(400)
+                            .awsErrorDetails(AwsErrorDetails.builder()
+                                    .errorCode("ThrottlingException")
+                                    .build())
+                            .build();
+                }
+            }
+        };
+        try (DynamoDbAsyncClient busy = emulator.client(
+                DynamoDbAsyncClient.builder().overrideConfiguration(all -> all.addExecutionInterceptor(burst)))) {
+            DynamoConfig.Builder inBurst = DynamoConfig.builder(table).client(busy);
+            assertThatThrownBy(inBurst.connectTimeout(Duration.ofMinutes(1)).build()::connect)
+                    .hasMessageContaining("?layout=lynk");
+        }
         config.layout(DynamoLayout.LYNK).build().connect().close();
     }
 

@@ -132,6 +132,15 @@ class DynalockRecordsTest extends VirtualTimeFixture {
     }
 
     @Test
+    void K1_afterAMinute_aDeletionLeavesNoExpiryForAWriteOfDynalock() {
+        long version = store.put("key", Value.text("x")).version();
+        passSeconds(61);
+        assertThat(store.delete("key")).isTrue();
+        assertThat(space.items.peek("key")).isEmpty();
+        assertThat(store.put("key", Value.text("y")).version()).isGreaterThan(version + 1);
+    }
+
+    @Test
     void K5_thereIsNoDeadSecond() {
         store.put("key", Value.text("x"), PutOptions.timeToLive(Duration.ofMillis(400)));
         pass(Duration.ofMillis(399));
