@@ -1,6 +1,7 @@
 """Tests the Helm chart, the certificate recipe of its manual, and the dashboard. Needs helm, openssl and PyYAML, but no Kubernetes."""
 
 import base64
+import hashlib
 import json
 import os
 import re
@@ -168,7 +169,6 @@ class ValuesTest(HelmCase):
             ({"podLabels": {"app": "locks"}}, "selects the servers"),
             ({"extraEnv": [{"name": "NUMBER", "value": "1"}]}, "NUMBER"),
             ({"serviceMonitor": {"enabled": "false"}}, "enabled"),
-            ({"serviceMonitor": {"enabled": True}, "nodes": 1, "access": "shared: {}"}, "needs the role read"),
         ]:
             result = self.render_file(values)
             self.assertEqual(result.returncode, 1, values)
@@ -262,6 +262,19 @@ class ChartTest(HelmCase):
             self.assertIn(part, pod)
         inline = self.render_access(b"access: {ci: {allow: {a: lock}}}", "--values=file")
         self.assertEqual(self.access_file(inline), b"ci:\n  allow:\n    a: lock")
+
+    def test_prometheus_gets_a_password_that_can_only_read(self):
+        team = {"ci": {"allow": {"a": "lock"}}}
+        for access in [None, team, json.dumps(team), yaml.safe_dump(team).strip()]:
+            release = self.objects({"serviceMonitor": {"enabled": True}, "access": access})
+            [credentials] = {json.dumps(each["authorization"]["credentials"]) for each in release["ServiceMonitor/claviger"]["spec"]["endpoints"]}
+            name, key = json.loads(credentials)["name"], json.loads(credentials)["key"]
+            digest = hashlib.sha256(base64.b64decode(release[f"Secret/{name}"]["data"][key])).hexdigest()
+            identities = yaml.safe_load(base64.b64decode(release["Secret/claviger-access"]["data"]["access.yaml"]))
+            self.assertEqual(identities.pop("chart-monitoring"), {"passwords": [f"sha256:{digest}"], "allow": {"*": ["read"]}})
+            self.assertEqual(identities, team if access else {})
+            self.assertIn("--access-file=/etc/claviger-access/access.yaml", pod_of(release[SERVERS])[1]["args"])
+        self.assertNotIn("Secret/claviger-access", self.objects({"serviceMonitor": {"enabled": True, "passwordSecret": {"name": "own"}}}))
 
     def test_an_access_file_that_would_break_the_release_is_refused(self):
         self.assertIn("--set-file", self.render("access=access.yaml").stderr)

@@ -123,8 +123,8 @@ serviceMonitor:
   labels: {}
   interval: ""
   scrapeTimeout: ""
-  # The name and the key of another password than that of the secret above.
-  # Prefer an identity that has only the role read on "*".
+  # The name and the key of a password of your own, for an identity with the role read on "*". By default, the chart makes
+  # one, and adds it to the access file. It makes a new one at each `helm template`, so name your own for Argo CD.
   passwordSecret: {}
   # More fields for the tlsConfig of the endpoints, such as cert and keySecret.
   tlsConfig: {}

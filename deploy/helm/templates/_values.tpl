@@ -73,3 +73,12 @@ labels: {{- include "claviger.override" (list $usual $given .own) | nindent 2 }}
 annotations: {{- include "claviger.override" (list .root.Values.commonAnnotations .annotations) | nindent 2 }}
 {{- end }}
 {{- end }}
+
+{{/* Not empty if Prometheus needs a password from the chart. That one can only read. */}}
+{{- define "claviger.makesMonitoringPassword" }}
+{{- if and (.Values.serviceMonitor).enabled (not (.Values.serviceMonitor).passwordSecret) }}yes{{ end }}
+{{- end }}
+
+{{- define "claviger.hasAccessFile" }}
+{{- if or .Values.access (include "claviger.makesMonitoringPassword" .) }}yes{{ end }}
+{{- end }}

@@ -66,7 +66,7 @@ spec:
             - --tls-cert=/etc/claviger/tls.crt
             - --tls-key=/etc/claviger/tls.key
             - --password-file=/etc/claviger/password
-            {{- if .Values.access }}
+            {{- if include "claviger.hasAccessFile" . }}
             - --access-file=/etc/claviger-access/access.yaml
             {{- end }}
             - --ipc-socket=off
@@ -115,7 +115,7 @@ spec:
               mountPath: /var/lib/claviger
             - name: secret
               mountPath: /etc/claviger
-            {{- if .Values.access }}
+            {{- if include "claviger.hasAccessFile" . }}
             # A whole directory, because Kubernetes does not update a file that is mounted with subPath.
             - name: access
               mountPath: /etc/claviger-access
@@ -126,7 +126,7 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
-        {{- if .Values.access }}
+        {{- if include "claviger.hasAccessFile" . }}
         - name: access
           secret:
             secretName: {{ $name }}-access

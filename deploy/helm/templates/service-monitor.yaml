@@ -2,6 +2,7 @@
 {{- $name := include "claviger.name" . }}
 {{- $monitor := .Values.serviceMonitor }}
 {{- $password := dict "name" (($monitor.passwordSecret).name | default .Values.secret) "key" (($monitor.passwordSecret).key | default "password") }}
+{{- if include "claviger.makesMonitoringPassword" . }}{{ $_ := set $password "name" (printf "%s-monitoring" $name) }}{{ end }}
 {{- if lookup "v1" "Secret" .Release.Namespace $password.name | dig "data" $password.key "" | b64dec | regexMatch "[\r\n]" }}
 {{- $kubectl := printf "kubectl -n %s" .Release.Namespace }}
 {{- $trim := printf `%s get secret %s -o json | jq '.data[%q] |= (@base64d | gsub("[\r\n]"; "") | @base64)' | %[1]s replace -f -` $kubectl $password.name $password.key }}

@@ -3,8 +3,13 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.server.access.AccessRole;
+import io.claviger.server.access.AccessRules;
+import io.claviger.server.access.Identity;
 import io.claviger.tls.PemFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Map;
@@ -42,6 +47,24 @@ class CertsCommandTest {
         assertThat(home).isEmptyDirectory();
         certs(0, "init lock-1 ::1 192.0.2.7");
         assertThat(certs(2, "renew lock1.my_net")).contains("underscore");
+    }
+
+    @Test
+    void thePasswordForMonitoringCanOnlyRead() throws Exception {
+        certs(0, "init lock1");
+        Path folder = home.resolve(".config/claviger");
+        Path password = folder.resolve("monitoring.password");
+        AccessRules rules = AccessRules.read(folder.resolve("access.yaml"), false);
+        Identity monitoring = rules.byPasswordHash(
+                        AccessRules.hash(Files.readString(password).strip()))
+                .orElseThrow();
+
+        assertThat(AccessRole.values()).filteredOn(monitoring::maySome).containsExactly(AccessRole.READ);
+        assertThat(monitoring.mayAll(AccessRole.READ)).isTrue();
+        assertThat(rules.shared().mayAll(AccessRole.ADMIN)).isTrue();
+        assertThat(folder.resolve("server.yaml")).content().contains("access-file: access.yaml");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(password)))
+                .isEqualTo("rw-------");
     }
 
     @Test

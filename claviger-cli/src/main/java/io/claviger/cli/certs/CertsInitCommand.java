@@ -9,6 +9,7 @@ import io.claviger.cli.options.YamlFileLocator;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServeCommand;
 import io.claviger.internal.text.ShellWords;
+import io.claviger.server.access.AccessRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -21,11 +22,12 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * {@code claviger certs init}: makes a CA, a certificate for servers and one for clients, a password, and the
+ * {@code claviger certs init}: makes a CA, a certificate for servers and one for clients, a password for clients and one for monitoring, and the
  * configuration files that name them.
  */
 @CommandDefinition(
@@ -41,6 +43,8 @@ import java.util.stream.Collectors;
         footer = "HOST is a name or an address by which clients reach a server.")
 final class CertsInitCommand extends CertFilesCommand {
     private static final String PASSWORD = "password";
+    private static final String MONITORING_PASSWORD = "monitoring.password";
+    private static final String ACCESS = "access.yaml";
     private static final int PASSWORD_BYTES = 16;
 
     /** The file names are relative to the directory, so it can be copied to other hosts. */
@@ -49,7 +53,14 @@ final class CertsInitCommand extends CertFilesCommand {
             tls-cert: server.pem
             tls-key: server-key.pem
             password-file: password
+            access-file: access.yaml
             node-ca: ca.pem
+            """;
+
+    private static final String ACCESS_LINES = """
+            monitoring:
+              passwords: [%s]
+              allow: {"*": [read]}
             """;
 
     private static final String CLIENT_LINES = """
@@ -85,6 +96,8 @@ final class CertsInitCommand extends CertFilesCommand {
             create(folder.resolve(file.getKey()), file.getValue());
         }
         out().println("made certificates and configuration files in " + TerminalText.of(folder.toString()));
+        String reader = Objects.requireNonNull(files.get(MONITORING_PASSWORD)).strip();
+        configure(folder.resolve(ACCESS), ACCESS_LINES.formatted(AccessRules.hash(reader)));
         configure(YamlFileLocator.in(folder, ServeCommand.FILE), SERVER_LINES);
         // The last file, because clients on this host use it at once.
         configure(
@@ -98,13 +111,11 @@ final class CertsInitCommand extends CertFilesCommand {
         return 0;
     }
 
-    /** Returns the content of the certificates, keys and the password, by the names of their files. */
+    /** Returns the content of the certificates, keys and passwords, by the names of their files. */
     private static Map<String, String> files(SubjectAltNames names, Duration validity) throws GeneralSecurityException {
         CertificateKeyPair ca = CertificateKeyPair.newCa();
         CertificateKeyPair server = ca.server(names, validity);
         CertificateKeyPair client = CertificateKeyPair.client();
-        byte[] password = new byte[PASSWORD_BYTES];
-        new SecureRandom().nextBytes(password);
         Map<String, String> files = new LinkedHashMap<>();
         files.put(CA_KEY, ca.keyPem());
         files.put(CA_CERTIFICATE, ca.certificatePem());
@@ -112,13 +123,20 @@ final class CertsInitCommand extends CertFilesCommand {
         files.put(SERVER, server.certificatePem());
         files.put("client-key.pem", client.keyPem());
         files.put("client.pem", client.certificatePem());
-        files.put(PASSWORD, HexFormat.of().formatHex(password) + "\n");
+        files.put(PASSWORD, newPassword());
+        files.put(MONITORING_PASSWORD, newPassword());
         return files;
     }
 
-    /** Creates a file. Only this user can read keys and the password. */
+    private static String newPassword() {
+        byte[] password = new byte[PASSWORD_BYTES];
+        new SecureRandom().nextBytes(password);
+        return HexFormat.of().formatHex(password) + "\n";
+    }
+
+    /** Creates a file. Only this user can read keys and passwords. */
     private static void create(Path file, String text) throws IOException {
-        if (file.endsWith(PASSWORD) || text.contains("PRIVATE KEY")) {
+        if (file.toString().endsWith(PASSWORD) || text.contains("PRIVATE KEY")) {
             Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         }
         Files.writeString(file, text);
