@@ -263,6 +263,54 @@ tests:
 
   - interval: 1m
     input_series:
+      # The second run begins after 15 minutes, and fails 5 minutes later. For the job "heals", it succeeds.
+      - {series: 'claviger_job_failed{name="worse"}', values: "0 1x13 0x4 1x20"}
+      - {series: 'claviger_job_failed_once{name="worse"}', values: "0 1x13 0x25"}
+      - {series: 'claviger_job_last_success_timestamp_seconds{name="worse"}', values: "0x40"}
+      - {series: 'claviger_job_failed{name="heals"}', values: "0 1x13 0x25"}
+      - {series: 'claviger_job_failed_once{name="heals"}', values: "0 1x13 0x25"}
+      - {series: 'claviger_job_last_success_timestamp_seconds{name="heals"}', values: "0x19 1200x20"}
+      # A late start fails, a failed job becomes overdue, and a job with a broken host fails.
+      - {series: 'claviger_job_overdue{name="late"}', values: "1x19 0x20"}
+      - {series: 'claviger_job_failed{name="late"}', values: "0x19 1x20"}
+      - {series: 'claviger_job_overdue{name="gone"}', values: "0x19 1x20"}
+      - {series: 'claviger_job_failed{name="gone"}', values: "1x19 0x20"}
+      - {series: 'claviger_job_warning{name="host"}', values: "1x19 0x20"}
+      - {series: 'claviger_job_overdue{name="host"}', values: "0x40"}
+      - {series: 'claviger_job_failed{name="host"}', values: "0x19 1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClavigerJobFailedOnce", name="worse"}', value: 1}
+          - {labels: '{alertname="ClavigerJobFailedOnce", name="heals"}', value: 1}
+          - {labels: '{alertname="ClavigerJobOverdue", name="late"}', value: 1}
+          - {labels: '{alertname="ClavigerJobFailed", name="gone"}', value: 1}
+          - {labels: '{alertname="ClavigerJobWarning", name="host"}', value: 1}
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ClavigerJobFailedOnce", name="worse"}', value: 1}
+          - {labels: '{alertname="ClavigerJobOverdue", name="late"}', value: 1}
+          - {labels: '{alertname="ClavigerJobFailed", name="gone"}', value: 1}
+          - {labels: '{alertname="ClavigerJobWarning", name="host"}', value: 1}
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 24m
+        exp_samples:
+          - {labels: '{alertname="ClavigerJobFailedOnce", name="worse"}', value: 1}
+          - {labels: '{alertname="ClavigerJobOverdue", name="late"}', value: 1}
+          - {labels: '{alertname="ClavigerJobOverdue", name="gone"}', value: 1}
+          - {labels: '{alertname="ClavigerJobWarning", name="host"}', value: 1}
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 28m
+        exp_samples:
+          - {labels: '{alertname="ClavigerJobFailed", name="worse"}', value: 1}
+          - {labels: '{alertname="ClavigerJobFailed", name="late"}', value: 1}
+          - {labels: '{alertname="ClavigerJobOverdue", name="gone"}', value: 1}
+          - {labels: '{alertname="ClavigerJobFailed", name="host"}', value: 1}
+
+  - interval: 1m
+    input_series:
       - {series: 'claviger_records_nearly_full{job="claviger", instance="lock-1", limit="heap"}', values: "0 1x9 0"}
       - {series: 'claviger_records_nearly_full{job="claviger", instance="lock-2", limit="heap"}', values: "0 1x9 0"}
       - {series: 'claviger_records_nearly_full{job="claviger", instance="lock-1", limit="count"}', values: "0x11"}

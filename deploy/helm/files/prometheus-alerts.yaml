@@ -103,8 +103,13 @@ groups:
           summary: "Clients of {{ $labels.instance }} lost locks"
           description: The server did not hear from them in time. `claviger history` names the locks and the clients.
 
+      # If a job's trouble changes, its alert goes on until the next one fires. Otherwise it would be reported as resolved.
       - alert: ClavigerJobOverdue
-        expr: max by (job, name) (claviger_job_overdue) > 0
+        expr: >-
+          max by (job, name) (claviger_job_overdue) > 0
+          or max by (job, name) (ALERTS{alertname="ClavigerJobOverdue", alertstate="firing"})
+          and max by (job, name) (claviger_job_failed) > 0
+          unless on (job, name) ALERTS{alertname=~"ClavigerJobFailed.*", alertstate="firing"}
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -112,7 +117,11 @@ groups:
           description: Its scheduler has not started it, or it hangs. `claviger once check` says since when.
 
       - alert: ClavigerJobFailed
-        expr: max by (job, name) (claviger_job_failed) > 0 unless max by (job, name) (claviger_job_failed_once) > 0
+        expr: >-
+          max by (job, name) (claviger_job_failed) > 0 unless max by (job, name) (claviger_job_failed_once) > 0
+          or max by (job, name) (ALERTS{alertname="ClavigerJobFailed", alertstate="firing"})
+          and max by (job, name) (claviger_job_overdue) > 0
+          unless on (job, name) ALERTS{alertname=~"ClavigerJobOverdue", alertstate="firing"}
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -120,7 +129,12 @@ groups:
           description: No host has taken over. `claviger once check` names the host and the exit status.
 
       - alert: ClavigerJobFailedOnce
-        expr: max by (job, name) (claviger_job_failed_once) > 0
+        # It also goes on during the next run. ALERTS_FOR_STATE has the time at which it began.
+        expr: >-
+          max by (job, name) (claviger_job_failed_once) > 0
+          or max by (job, name) (ALERTS_FOR_STATE{alertname="ClavigerJobFailedOnce"})
+          > max by (job, name) (claviger_job_last_success_timestamp_seconds)
+          unless on (job, name) (ALERTS{alertname=~"ClavigerJob.*", severity="critical", alertstate="firing"} or claviger_job_muted > 0)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -128,7 +142,11 @@ groups:
           description: Its next run follows within an hour. `claviger once check` names the host and the exit status.
 
       - alert: ClavigerJobWarning
-        expr: max by (job, name) (claviger_job_warning) > 0
+        expr: >-
+          max by (job, name) (claviger_job_warning) > 0
+          or max by (job, name) (ALERTS{alertname="ClavigerJobWarning", alertstate="firing"})
+          and max by (job, name) (claviger_job_failed + claviger_job_overdue) > 0
+          unless on (job, name) ALERTS{alertname=~"ClavigerJob(Failed.*|Overdue)", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
         annotations:
