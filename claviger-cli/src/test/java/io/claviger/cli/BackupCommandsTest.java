@@ -82,7 +82,7 @@ class BackupCommandsTest {
     /** Runs a command with the test's folder as its home, checks its status, and returns all its output. */
     private String atHome(int status, Map<String, String> variables, Object... words) throws Exception {
         Map<String, String> environment = new HashMap<>(variables);
-        environment.put("HOME", folder.toString());
+        environment.putIfAbsent("HOME", folder.toString());
         environment.put("XDG_STATE_HOME", folder.resolve("state").toString());
         InProcessCli run = InProcessCli.start(
                 connection -> {
@@ -130,6 +130,23 @@ class BackupCommandsTest {
         assertThat(file).hasContent("the last backup");
         assertThat(atHome(0, variable, "backup", "--data-dir", usual, file)).startsWith("wrote");
         assertThat(folder.resolve("production")).doesNotExist();
+    }
+
+    @Test
+    void besideTheService_aRestoreNeedsTheNameOfItsDirectory() throws Exception {
+        // The configuration of the host is in HOME/host, which stands for /etc/claviger.
+        Files.createFile(Files.createDirectories(folder.resolve("usr/lib/systemd/system"))
+                .resolve("claviger.service"));
+        Map<String, String> root = Map.of("HOME", folder.resolve("root").toString());
+        Path usual = folder.resolve("state/claviger");
+
+        assertThat(atHome(2, root, "restore", "--now", backup()))
+                .contains("sudo -H -u claviger", "--data-dir " + usual);
+        atHome(2, root, "restore", "--now", "--config", serverFile("text-port: 7000"), backup());
+        assertThat(usual).doesNotExist();
+        assertThat(atHome(0, root, "restore", "--now", "--data-dir", usual, backup()))
+                .startsWith("restored");
+        assertThat(atHome(0, root, "backup", folder.resolve("file"))).startsWith("wrote");
     }
 
     @ParameterizedTest

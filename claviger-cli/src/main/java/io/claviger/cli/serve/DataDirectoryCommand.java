@@ -34,6 +34,9 @@ abstract class DataDirectoryCommand extends CliCommand {
     /** Runs the command and returns its exit status. */
     abstract int run(Path file, Path directory) throws IOException, InterruptedException;
 
+    /** Throws a {@code BadOptionException} if the default directory is probably not meant. */
+    void checkDefault(Path directory) {}
+
     @Override
     protected final int run() throws InterruptedException {
         try {
@@ -53,6 +56,9 @@ abstract class DataDirectoryCommand extends CliCommand {
         Path directory = DataDirectoryResolver.of(spec, context.environment());
         if (dataDir.isEmpty() && config.file.isEmpty()) {
             ServerFileOption.checkDefault(directory, context);
+        }
+        if (dataDir.isEmpty()) {
+            checkDefault(directory);
         }
         return directory;
     }

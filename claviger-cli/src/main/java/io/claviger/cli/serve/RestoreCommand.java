@@ -1,6 +1,7 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.LockFormatter;
@@ -9,6 +10,7 @@ import io.claviger.internal.text.ShellWords;
 import io.claviger.server.durable.Backup;
 import io.claviger.server.log.WriteAheadLog;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -31,11 +33,27 @@ public final class RestoreCommand extends DataDirectoryCommand {
     /** How long clients that connected after the backup can hold a lock: the default of --session-ttl. */
     private static final Duration NEWER_SESSIONS = Duration.ofSeconds(30);
 
+    /** The data directory of the service in the Debian package. */
+    private static final Path OF_SERVICE = Path.of("/var/lib/claviger/.local/state/claviger");
+
     @Option(name = "--now", description = "do not wait, because no client of the old server is running")
     private boolean now;
 
     RestoreCommand(CliContext context) {
         super(context);
+    }
+
+    /** After {@code sudo claviger restore}, the service would start without records, and repeat jobs. */
+    @Override
+    void checkDefault(Path directory) {
+        Path unit = context.hostFolder()
+                .resolve("../../usr/lib/systemd/system/claviger.service")
+                .normalize();
+        if (Files.exists(unit) && !directory.equals(OF_SERVICE)) {
+            throw new BadOptionException("the service claviger does not use " + directory
+                    + ". To restore its data, run: sudo -H -u claviger claviger restore FILE. For another server, add --data-dir "
+                    + ShellWords.word(directory.toString()));
+        }
     }
 
     @Override
