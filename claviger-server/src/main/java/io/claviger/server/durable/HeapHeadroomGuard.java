@@ -22,10 +22,14 @@ final class HeapHeadroomGuard {
     /** After this many collections in a row that left less than half the size of the reserve free, a full one decides. */
     private static final int MAX_POOR_COLLECTIONS = 3;
 
+    /** Asking for the free memory takes longer than most commands do. This many of the largest records have 6 MB. */
+    private static final int CALLS_PER_LOOK = 16;
+
     private final int pieceBytes = (int) (MemoryPlan.OF_PROCESS.freeBesideCopy() / PIECES);
     private final List<SoftReference<byte[]>> pieces = new ArrayList<>();
     private WeakReference<Object> untilCollection = new WeakReference<>(new Object());
     private int poorCollections;
+    private int calls;
 
     /**
      * Checks that the heap still has room for the reserve, which the first call allocates. The task must call this
@@ -40,6 +44,18 @@ final class HeapHeadroomGuard {
             pieces.add(new SoftReference<>(new byte[pieceBytes]));
             checkPieces();
         }
+    }
+
+    /** Like {@link #check}, but a task that leaves half of the heap free does not pay for the reserve. */
+    void checkIfHalfFull() {
+        if (!pieces.isEmpty() || (++calls % CALLS_PER_LOOK == 0 && freeBytes() < MemoryPlan.OF_PROCESS.heap() / 2)) {
+            check();
+        }
+    }
+
+    /** Frees the reserve. */
+    void release() {
+        pieces.clear();
     }
 
     private void checkPieces() {
@@ -68,8 +84,11 @@ final class HeapHeadroomGuard {
     }
 
     private boolean isNearlyFull() {
+        return freeBytes() < (long) pieceBytes * PIECES / 2;
+    }
+
+    private static long freeBytes() {
         Runtime runtime = Runtime.getRuntime();
-        long freeBytes = runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
-        return freeBytes < (long) pieceBytes * PIECES / 2;
+        return runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
     }
 }

@@ -8,6 +8,7 @@ import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.log.NodeDataDirectory;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.log.SnapshotTask;
+import io.claviger.server.log.UserFacingIOException;
 import io.claviger.server.log.WriteAheadLog;
 import io.claviger.spi.TimeSource;
 import io.netty.util.concurrent.EventExecutor;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -23,6 +25,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Restores the state from a log, or writes the initial state into an empty one, and starts a
@@ -56,15 +59,34 @@ public final class LogRecovery {
             throws IOException {
         WriteAheadLog log = WriteAheadLog.open(directory);
         try {
-            ReplicatedEngineState state = new ReplicatedEngineState(halt, memory);
+            HeapHeadroomGuard headroom = new HeapHeadroomGuard();
+            ReplicatedEngineState state = new ReplicatedEngineState(halt, memory, headroom::checkIfHalfFull);
             log.start(state);
+            headroom.release();
             log.upgradeFormat();
             ReplicatedSequencer started = lead(executor, log, state, keptLease, observer);
             var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, ReplayedState::withHeapGuard);
             return started;
         } catch (IOException | RuntimeException | Error failed) {
             log.close();
+            if (failed instanceof InsufficientHeapException || failed.getCause() instanceof InsufficientHeapException) {
+                throw heapTooSmall(directory, memory, failed);
+            }
             throw failed;
+        }
+    }
+
+    private static IOException heapTooSmall(Path directory, MemoryPlan memory, Throwable cause) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            long stored = files.mapToLong(file -> file.toFile().length()).sum();
+            // Records may take a quarter of the heap.
+            long enough = Math.max(2 * memory.heap(), 4 * stored);
+            return new UserFacingIOException(
+                    "the data in " + directory + " does not fit into a heap of " + (memory.heap() >> 20)
+                            + " MiB. Start the server with CLAVIGER_JAVA_OPTS=-Xmx"
+                            + Math.ceilDiv(enough, 64 << 20) * 64
+                            + "m. You can then delete records",
+                    cause);
         }
     }
 
@@ -119,7 +141,8 @@ public final class LogRecovery {
         state.handOverTo(leading);
         // The log keeps the order of the commands, so nothing is granted before this one.
         var unused = leading.submit(raise);
-        loop.execute(() -> leading.takeOver(memory.engineLimits(), keptLease));
+        loop.execute(() -> leading.takeOver(
+                memory.engineLimits(machine.holdings().records().bytes()), keptLease));
         return leading;
     }
 

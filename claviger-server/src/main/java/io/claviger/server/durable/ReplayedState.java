@@ -44,7 +44,7 @@ public class ReplayedState implements WriteAheadLog.SnapshotSource {
         this(() -> {});
     }
 
-    private ReplayedState(Runnable progress) {
+    ReplayedState(Runnable progress) {
         this.progress = progress;
     }
 

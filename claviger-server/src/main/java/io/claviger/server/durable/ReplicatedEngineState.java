@@ -33,10 +33,12 @@ public final class ReplicatedEngineState extends ReplayedState implements Replic
      * @param halt ends the process. Called when the log or the engine has failed
      */
     public ReplicatedEngineState(Consumer<Throwable> halt) {
-        this(halt, MemoryPlan.OF_PROCESS);
+        this(halt, MemoryPlan.OF_PROCESS, () -> {});
     }
 
-    ReplicatedEngineState(Consumer<Throwable> halt, MemoryPlan memory) {
+    /** @param progress runs whenever the log has let the state grow a little, and may throw */
+    ReplicatedEngineState(Consumer<Throwable> halt, MemoryPlan memory, Runnable progress) {
+        super(progress);
         this.halt = halt;
         this.memory = memory;
     }

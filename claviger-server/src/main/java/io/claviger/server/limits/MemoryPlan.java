@@ -28,9 +28,12 @@ public record MemoryPlan(long heap) {
         return Math.min(heap / 4, EngineLimits.MAX_RECORD_BYTES);
     }
 
-    /** Returns the command that gives an engine its limits. */
-    public Command.LimitMemory engineLimits() {
-        return new Command.LimitMemory(records(), state());
+    /**
+     * Returns the command that gives an engine its limits. Records from a larger heap can exceed them. A little room then remains
+     * for sessions and locks, without which no client could delete a record.
+     */
+    public Command.LimitMemory engineLimits(long recordBytes) {
+        return new Command.LimitMemory(records(), Math.max(state(), recordBytes + heap / 48));
     }
 
     /** Returns what unacknowledged replies may add to a full state. */
