@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ConnectionSettings;
+import io.claviger.testkit.internal.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -69,6 +70,18 @@ class ClientFilesTest {
         Map<String, String> variable = Map.of("CLAVIGER_URL", "of-variable");
         assertThat(url(variable)).isEqualTo("claviger://of-variable");
         assertThat(url(variable, "--url", "of-line")).isEqualTo("claviger://of-line");
+    }
+
+    @Test
+    void anEmptyFileIsNamedIfNoServerResponds() throws Exception {
+        Files.writeString(userFile, "# url: lock1\n");
+        InProcessCli status = InProcessCli.start(
+                new BackendClientFactory(),
+                Map.of("HOME", home.toString()),
+                "status",
+                "--url",
+                "127.0.0.1:" + FreePorts.next());
+        assertThat(status.result().err()).contains("The file " + userFile + " is empty");
     }
 
     @Test

@@ -4,8 +4,13 @@ import static io.claviger.fixtures.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.fixtures.Program;
+import io.claviger.testkit.internal.FreePorts;
 import io.claviger.wire.Version;
 import java.io.File;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -83,6 +88,47 @@ class LauncherE2eTest {
                 .contains("tcpnetlock_server");
         assertThat(run(HOME, Map.of(), "lynk", "--help").await().out()).startsWith("usage: lynk [-h] {create-table");
         assertThat(HOME.resolve("share/claviger-completion.bash")).isNotEmptyFile();
+    }
+
+    @Test
+    void aCheckStartsUnderTheSameLimitOfMemoryAsAJob() {
+        String check = "ulimit -v 1000000; exec \"$0\" once check --url 127.0.0.1:" + FreePorts.next();
+        Program.Result result = CliPrograms.start(
+                        Map.of(),
+                        List.of("sh", "-c", check, HOME.resolve("bin/claviger").toString()))
+                .await();
+        assertThat(result.err()).contains("refuses connections");
+    }
+
+    @Test
+    void theConsoleOutlastsAnUpgradeThatRemovesTheJarsOfItsServer() throws Exception {
+        Path copy = copy("upgraded");
+        Files.deleteIfExists(copy.resolve("lib/claviger.jsa.for"));
+        try (Program server = run(
+                        copy,
+                        Map.of(),
+                        "claviger",
+                        "serve",
+                        "--text-port=0",
+                        "--grpc-port=off",
+                        "--http-port=0",
+                        "--ipc-socket=off");
+                HttpClient http = HttpClient.newHttpClient()) {
+            int port = server.awaitOut("ready\n").port("http 127\\.0\\.0\\.1:(\\d+)");
+            assertThat(Program.of("rm", "-r", copy.resolve("lib").toString())
+                            .run()
+                            .status())
+                    .isZero();
+            for (String path : List.of(
+                    "/", "/console.js", "/openapi.json", "/api/v1/overview", "/api/v1/job-states", "/metrics")) {
+                HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                        .build();
+                assertThat(http.send(request, HttpResponse.BodyHandlers.discarding())
+                                .statusCode())
+                        .as(path)
+                        .isEqualTo(200);
+            }
+        }
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.internal.text.SessionIdFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * Creates the output of {@code --json}. Other programs rely on the names of the fields, see
@@ -38,11 +39,10 @@ final class AdminJson {
         lock.holders().forEach(holder -> holders.add(holder(lock, holder)));
         json.add("holders", holders);
         json.addProperty("unlisted_permits", lock.unlistedPermits());
-        LimitUsage.of(lock).ifPresent(usage -> json.addProperty("limit", usage.greatest()));
-        JobAndPoolNames.ofItemLock(lock.name()).ifPresent(parts -> {
-            json.addProperty("pool", parts.name());
-            json.addProperty("item", parts.part());
-        });
+        json.addProperty("limit", LimitUsage.of(lock).map(LimitUsage::greatest).orElse(null));
+        Optional<JobAndPoolNames.ParsedName> item = JobAndPoolNames.ofItemLock(lock.name());
+        json.addProperty("pool", item.map(JobAndPoolNames.ParsedName::name).orElse(null));
+        json.addProperty("item", item.map(JobAndPoolNames.ParsedName::part).orElse(null));
         return json;
     }
 
@@ -199,6 +199,7 @@ final class AdminJson {
         json.addProperty("session", claim.parked() || claim.kept() ? null : SessionIdFormat.format(claim.session()));
         json.addProperty("actor", claim.actor().orElse(null));
         json.addProperty("permits", claim.permits());
-        LimitShares.limit(claim.permits(), lock.capacity()).ifPresent(limit -> json.addProperty("limit", limit));
+        OptionalInt limit = LimitShares.limit(claim.permits(), lock.capacity());
+        json.addProperty("limit", limit.isPresent() ? limit.getAsInt() : null);
     }
 }

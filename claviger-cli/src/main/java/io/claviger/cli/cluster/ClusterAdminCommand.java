@@ -37,7 +37,7 @@ abstract class ClusterAdminCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             return run(admin);
         } catch (RejectedException refused) {
-            printError(refused.getMessage() + context.hintForJob(refused));
+            printError(refused.getMessage() + context.hintFor(refused));
             return Reasons.has(refused, AccessDenialReason.ROLE) ? ExitCodes.NO_SERVER : refusedStatus;
         } catch (UnavailableException failed) {
             if (!RemoteAdmin.nodesOf(failed).isEmpty()) {

@@ -42,7 +42,7 @@ public abstract class CliCommand implements Callable<Integer> {
         } catch (TablePrinter.OutputClosedException e) {
             return 0;
         } catch (ClavigerException e) {
-            printError(TerminalText.of(e.getMessage() + context.hintForJob(e)));
+            printError(TerminalText.of(e.getMessage() + context.hintFor(e)));
             return ExitCodes.NO_SERVER;
         }
     }

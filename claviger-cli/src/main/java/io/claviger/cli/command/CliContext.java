@@ -1,5 +1,6 @@
 package io.claviger.cli.command;
 
+import io.claviger.cli.options.ClientConfigFiles;
 import io.claviger.cli.process.Signals;
 import io.claviger.internal.failure.ConnectDetails;
 import io.claviger.internal.failure.ConnectFailure;
@@ -57,8 +58,23 @@ public record CliContext(
         }
     }
 
-    /** Returns a further sentence for a failure, if it is that of a job without a password; otherwise an empty text. */
-    public String hintForJob(Throwable failure) {
+    /** Returns sentences about the causes of a failure that lie in this environment, each after a period; empty if there are none. */
+    public String hintFor(Throwable failure) {
+        return hintOfEmptyFile(failure) + hintWithinJob(failure);
+    }
+
+    /** A failed copy or template leaves such a file. The client then uses its defaults. */
+    private String hintOfEmptyFile(Throwable failure) {
+        if (ConnectFailure.of(failure) != ConnectFailure.CONNECTION_REFUSED
+                && ConnectFailure.of(failure) != ConnectFailure.PASSWORD) {
+            return "";
+        }
+        return ClientConfigFiles.firstEmpty(folders())
+                .map(file -> ". The file " + file + " is empty, so it names neither a server nor a password")
+                .orElse("");
+    }
+
+    private String hintWithinJob(Throwable failure) {
         boolean lacksPassword = ConnectFailure.of(failure) == ConnectFailure.PASSWORD
                 && !ConnectDetails.of(failure).wrongPassword();
         return lacksPassword

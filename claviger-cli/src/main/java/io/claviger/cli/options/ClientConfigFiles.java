@@ -40,6 +40,21 @@ public final class ClientConfigFiles {
         this.paths = YamlFileLocator.existing(folders, NAME);
     }
 
+    /** Returns the first file in these folders that has no option. */
+    public static Optional<Path> firstEmpty(List<Path> folders) {
+        return YamlFileLocator.existing(folders, NAME).stream()
+                .filter(ClientConfigFiles::isEmpty)
+                .findFirst();
+    }
+
+    private static boolean isEmpty(Path file) {
+        try {
+            return ConfigFileReader.read(file.toString(), List.of()).isEmpty();
+        } catch (BadOptionException hasContent) {
+            return false;
+        }
+    }
+
     /** @throws BadOptionException if the files have been read, and one of them hides another */
     void refuseConflicts() {
         for (Path file : files == null ? List.<Path>of() : paths) {
