@@ -144,7 +144,7 @@ def test_O11_python_and_java_agree_on_each_case(client, server, name, jobs):
     def of_java(*names):
         found = json.loads(server.command("once", "check", "--json", *names).stdout)["jobs"]
         own = [job for job in found if job["name"].startswith(name)]
-        assert {job["name"] for job in own if job.keys() & {"troubled_hosts", "schedule_warning"}} == warned
+        assert {job["name"] for job in own if job["troubled_hosts"] or job["schedule_warning"]} == warned
         for job in own:
             case = cases[job["name"]]
             assert sum(len(gap["keys"]) or 1 for gap in job["missed"]) == case.missed_runs and case.text in job["details"], job
