@@ -180,7 +180,7 @@ class FailedAttemptsTest {
     void O40_aFailingHostIsAWarningThatFailsTheCheck() throws Exception {
         host.job(0, "a", "true");
         host.job(0, "job", "true");
-        assertThat(claviger(0, "once check --with-hosts --json")).doesNotContain("troubled_hosts");
+        assertThat(claviger(0, "once check --with-hosts --json")).contains("\"troubled_hosts\":null");
         failTwice("job", "web1");
         assertThat(claviger(1, "once check"))
                 .containsPattern("job +ok .*warning: the last 2 attempts on web1 failed: full");
