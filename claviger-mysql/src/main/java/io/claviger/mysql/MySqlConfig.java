@@ -303,8 +303,8 @@ public final class MySqlConfig {
          * Sets whether calls that wait for a connection share their statements. Up to 16 calls on different names and keys then
          * need one read and two writes in all, which helps a client with many more threads than connections.
          *
-         * <p>A shared read ends in {@code FOR UPDATE SKIP LOCKED}, and a proxy must send it to the primary. MariaDB must not have
-         * {@code sql_safe_updates}. By default, the client checks this when calls first queue up, and shares if the check passes.
+         * <p>A shared read ends in {@code FOR UPDATE SKIP LOCKED}, and a proxy must send it to the primary.
+         * By default, the client tries these statements when calls first queue up, and shares if that works.
          * With an explicit true, it checks when it opens, and a failure is an error.
          *
          * <p>If the response to a shared write is lost, all its calls must find out their outcomes, so a long outage can end more of

@@ -62,7 +62,9 @@ class SharedStatementsTest extends InBusyClient {
     @Test
     void M10_byDefault_aCrowdRunsAloneIfTheSharedStatementsAreRefused() {
         openBusy(Sharing.IF_POSSIBLE);
-        beforeNextSharedWrite.set("SET sql_safe_updates = 1");
+        nextSharedWrite.set(_ -> {
+            throw new SQLException("sql injection violation");
+        });
         assertThat(tryLocks(16)).allMatch(lease -> result(lease).isPresent());
         assertThat(together(16, i -> busy.lock("m" + i).tryAcquireAsync()))
                 .allMatch(lease -> result(lease).isPresent());
@@ -212,18 +214,22 @@ class SharedStatementsTest extends InBusyClient {
     }
 
     @Test
-    void M10_aServerThatRefusesSharedUpdatesIsRefused() {
+    void M10_aServerWithSafeUpdatesIsAccepted() {
         try (HikariDataSource pool = VirtualDatabase.pool(
                 jdbcUrl("mariadb"), config -> config.setConnectionInitSql("SET sql_safe_updates = 1"))) {
-            assertRefusesSharing(database.withClock(pool), "safe update mode");
+            MySqlConfig config = database.config(database.withClock(pool))
+                    .shareStatements(true)
+                    .build();
+            assertThatCode(() -> config.connect().close()).doesNotThrowAnyException();
         }
     }
 
-    @Test
-    void M10_aFirewallThatRefusesSharedReadsIsRefused() {
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void M10_aFirewallThatRefusesSharedReadsOrWritesIsRefused(boolean reads) {
         assertRefusesSharing(
                 HookedDataSource.of(database.source(), (connection, sql, statement) -> {
-                    if (isSharedRead(sql)) {
+                    if (reads ? isSharedRead(sql) : isSharedWrite(sql)) {
                         throw new SQLException("sql injection violation");
                     }
                     return statement.call();

@@ -40,7 +40,10 @@ class WitnessTest extends InVirtualDatabase {
 
     private void use(LockClient client, String... names) {
         for (String name : names) {
-            client.lock(name).tryAcquire().orElseThrow().release();
+            Lease lease = client.lock(name).tryAcquire().orElseThrow();
+            // A release that overtakes the end of the grant's step may cost one more read.
+            database.settle();
+            lease.release();
             database.settle();
         }
     }
