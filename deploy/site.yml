@@ -22,6 +22,7 @@ nav:
   - Use:
       - Jobs: jobs.md
       - Alerts: alerts.md
+      - On call: on-call.md
       - Pipelines: pipelines.md
       - Java: java.md
       - Spring Boot: spring.md

@@ -31,6 +31,9 @@ export class AttemptsExhaustedError extends ClavigerError {}
 /** The call was refused, and retrying it does not help. */
 export class RejectedError extends ClavigerError {}
 
+/** An operator has paused a job. It was not started, has not succeeded, and has used no attempt. */
+export class JobPausedError extends RejectedError {}
+
 /** The password is missing or wrong, or the client has no permission for the name. */
 export class AccessDeniedError extends RejectedError {}
 
@@ -43,6 +46,7 @@ for (const [name, kind] of Object.entries({
   ConflictError,
   AttemptsExhaustedError,
   RejectedError,
+  JobPausedError,
   AccessDeniedError,
 })) {
   for (const target of [kind, kind.prototype])

@@ -12,6 +12,8 @@ const PREFIX = '.claviger/once/';
 export const FORMAT = '1';
 /** Ends the record of a running attempt, to reserve the room for its success without a result (O28). */
 export const PADDING = `&padding=${'_'.repeat(70)}`;
+/** The stored attempts of a run that `claviger once stop` has ended (O54). */
+export const USED_UP = 2 ** 31 - 1;
 const STATES = ['running', 'succeeded', 'failed', 'abandoned'];
 /** Any client can write these records, so each field has a limit where it is read. */
 export const MAX_TEXT_LENGTH = 255;
@@ -54,6 +56,10 @@ export function summaryKey(name: string): string {
 
 export function startKey(name: string): string {
   return `${PREFIX}${name}/  `;
+}
+
+export function pauseKey(name: string): string {
+  return `${PREFIX}${name}/.item/check/     `;
 }
 
 /** Returns the key of the record of the runs that were missed from a time on (O47). */

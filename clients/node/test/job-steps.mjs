@@ -1,5 +1,6 @@
 // The steps of clients/scenarios.txt that are about jobs.
 import assert from 'node:assert/strict';
+import { hostname } from 'node:os';
 import { program } from './programs.mjs';
 import { until } from './servers.mjs';
 
@@ -8,6 +9,7 @@ const ENDS = {
   TaskError: 'failed',
   LockLostError: 'lost',
   AttemptsExhaustedError: 'exhausted',
+  JobPausedError: 'paused',
   LockBusyError: 'busy',
   UnavailableError: 'unavailable',
   RangeError: 'refused',
@@ -83,6 +85,17 @@ export function jobStepsFor(server, name, proxy, direct, open) {
     succeed: id => hosts[id].succeed(),
     fail: id => hosts[id].fail({ name: 'TaskError' }),
     ends: async (id, how) => assert.equal(await until(() => hosts[id].end), how),
+    suspend(host) {
+      const only = host ? ['--new-host', '--host', host === 'here' ? hostname() : host] : [];
+      return server.command('once pause', name, '--for', '1h', ...only);
+    },
+    unsuspend: () => server.command('once resume', name),
+    async abort(id) {
+      const stopped = server.command('once stop', name);
+      await until(async () => (await server.state(name)).holders.some(holder => holder.revoked));
+      hosts[id].fail({ name: 'TaskError' });
+      await stopped;
+    },
     close: id => hosts[id].client.close(),
     runs: count => assert.equal(Object.values(hosts).filter(host => host.number).length, Number(count)),
     record: (state, attempts) =>

@@ -3,6 +3,7 @@
 import datetime
 import json
 import queue
+import socket
 import urllib.parse
 import zoneinfo
 from concurrent.futures import ThreadPoolExecutor
@@ -15,6 +16,7 @@ ENDS = {
     ZeroDivisionError: "failed",
     claviger.LockLostError: "lost",
     claviger.AttemptsExhaustedError: "exhausted",
+    claviger.JobPausedError: "paused",
     claviger.LockBusyError: "busy",
     claviger.UnavailableError: "unavailable",
     ValueError: "refused",
@@ -147,6 +149,19 @@ class JobSteps:
         failure = call.exception(LIMIT)
         word = failure.code if type(failure) is claviger.RejectedError else ENDS.get(type(failure))
         assert how == (word or ("ran" if call.result().ran else "skipped"))
+
+    def suspend(self, host=None):
+        only = [] if host is None else ["--new-host", "--host", socket.gethostname() if host == "here" else host]
+        assert self.server.command("once", "pause", self.name, "--for", "1h", *only).returncode == 0
+
+    def unsuspend(self):
+        assert self.server.command("once", "resume", self.name).returncode == 0
+
+    def abort(self, who):
+        stop = self._threads.submit(self.server.command, "once", "stop", self.name)
+        until(lambda: stop.done() or any(each["revoked"] for each in self.server.state(self.name)["holders"]))
+        self.fail(who)
+        assert stop.result(LIMIT).returncode == 0
 
     def close(self, who):
         self._hosts[who].client.close()

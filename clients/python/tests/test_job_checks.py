@@ -3,10 +3,12 @@
 import asyncio
 import datetime
 import json
+import re
 import time
 import urllib.parse
 
 import pytest
+from claviger._commands.runner import CommandRunner
 from claviger.testing import MemoryServer
 from servers import PACKAGE
 
@@ -26,7 +28,7 @@ class Job:
     def __init__(self, client, name, now):
         self.client, self.name, self.now = client, name, now
         self.runs, self.leases, self.has_warning = {}, [], False
-        self.missed_runs, self.text = 0, ""
+        self.missed_runs, self.text, self.rows = 0, "", None
 
     def perform(self, verb, *words):
         getattr(self, "is_" if verb == "is" else verb.replace("-", "_"))(*words)
@@ -82,6 +84,13 @@ class Job:
     def mute(self, minutes):
         self._write(".item/check/   ", {"until_ms": self._millis(minutes)})
 
+    def pause(self, since, until, host=""):
+        fields = {"host": host, "since_ms": self._millis(since), "until_ms": self._millis(until), "note": "ada: <b>"}
+        self._write(".item/check/     ", {f"0.{name}": value for name, value in fields.items()})
+
+    def timeline(self, minutes, *rows):
+        self.rows = minutes, [row.replace("_", " ") for row in rows]
+
     def raw(self, key, value):
         self.client.records.put(f".claviger/once/{self.name}/{key.replace('_', ' ')}", value, ttl=DAY)
 
@@ -109,6 +118,8 @@ class Job:
         fields = {"state": state, "attempts": 1, "host": "web1", "token": self.leases[0].token if self.leases else 1, **fields}
         fields.update({"deadline_ms": self._millis(options["deadline"])} if "deadline" in options else {})
         fields.update({"retry_ms": self._millis(options["retry"])} if "retry" in options else {})
+        fields.update({"again": "true"} if "again" in options else {})
+        fields.update({"attempts": 2**31 - 1, "stopped": 1, "reason": "stopped by ada"} if "stopped" in options else {})
         fields.update({"watched": "false"} if "unwatched" in options else {})
         fields.update({"keep_ms": 60_000 * int(options["keep"])} if "keep" in options else {})
         self.runs[key] = urllib.parse.urlencode({"format": 1, **fields})
@@ -148,11 +159,27 @@ def test_O11_python_and_java_agree_on_each_case(client, server, name, jobs):
         for job in own:
             case = cases[job["name"]]
             assert sum(len(gap["keys"]) or 1 for gap in job["missed"]) == case.missed_runs and case.text in job["details"], job
-        return {job["name"]: ("muted" if job["muted"] else job["state"], job["last_success"] is not None) for job in own}
+        return {job["name"]: ("paused" if job["paused"] else "muted" if job["muted"] else job["state"], job["last_success"] is not None) for job in own}
 
     for check in of_java, of_python:
         assert check() == {job.name: job.among_all for job in jobs if job.among_all}, check.__name__
         assert check(*(job.name for job in jobs)) == {job.name: job.by_name for job in jobs}, check.__name__
+
+
+def test_O55_python_and_java_agree_on_each_timeline(client, server, jobs):
+    def states(lines):
+        return [re.split(" {2,}", line)[2] for line in lines[1:]]
+
+    cases = [job for job in jobs if job.rows]
+    assert cases
+    for job in cases:
+        minutes, rows = job.rows
+        printed = []
+        options = {"command": "once", "action": "ls", "prefix": job.name, "since": 60 * int(minutes)}
+        assert CommandRunner(client, printed.append, printed.append).run(options, schema_name=str) == 0
+        of_java = server.command("once", "ls", "--since", f"{minutes}m", job.name).stdout.splitlines()
+        assert states(printed) == states(of_java) == rows
+        assert not any("2147483647" in line.replace(",", "") for line in printed + of_java)
 
 
 def test_O11_a_check_follows_a_job_from_its_absence_to_a_missed_run():

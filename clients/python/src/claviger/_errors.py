@@ -59,5 +59,9 @@ class RejectedError(ClavigerError):
         self.code = code
 
 
+class JobPausedError(RejectedError):
+    """An operator has paused a run-once job. It was not started, has not succeeded, and has used no attempt."""
+
+
 class AccessDeniedError(RejectedError):
     """The password is missing or wrong, or the client has no permission for the name."""

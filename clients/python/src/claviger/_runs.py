@@ -19,6 +19,8 @@ _FORMAT = 1
 _STATES = ("running", "succeeded", "failed", "abandoned")
 RETENTION_FOR_CHECK = 400 * DAY
 _MAX_DIGITS = 20
+USED_UP = 2**31 - 1
+"""The stored attempts of a run that `claviger once stop` has ended. Its field `stopped` has the real number (O54)."""
 
 PADDING = b"&padding=" + 70 * b"_"
 """Ends the record of a running attempt, to reserve the room for its success without a result (O28)."""

@@ -12,7 +12,8 @@ from typing import Any
 from .. import _arguments, _records
 from .._client import Client
 from .._errors import ClavigerError, UnavailableError
-from .._jobcheck import attempts, jobs
+from .._jobcheck import attempts, jobs, stored, timeline
+from .._jobcheck.evaluation import minute
 from .._once import Once
 from .._postgresql import schema
 from .._postgresql.admin import DatabaseAdmin
@@ -38,6 +39,8 @@ class CommandRunner:
                 return self._list(options["prefix"])
             if options["command"] == "unlock":
                 return self._unlock(options["name"])
+            if options["action"] == "ls" and options["since"] is not None:
+                return self._list_since(options["prefix"], options["since"])
             if options["action"] == "ls":
                 return self._list_runs(options["prefix"], _arguments.count("--per-job", options["per_job"], 1_000_000))
             return self._check(options["names"]) if options["action"] == "check" else self._forget(options["name"], options["key"])
@@ -83,20 +86,23 @@ class CommandRunner:
 
     def _check(self, names: Sequence[str]) -> int:
         found = self._client.check_jobs(*names)
-        rows = [
-            (job.name, job.state, "-" if job.last_success is None else f"{job.last_success:%Y-%m-%d %H:%M}", job.details)
-            for job in found
-        ]
-        self._table(("JOB", "STATE", "LAST SUCCESS", "DETAILS"), rows)
+        rows = [(job.name, job.state, _minute(job.last_success), _minute(job.next), job.details) for job in found]
+        self._table(("JOB", "STATE", "LAST SUCCESS", "NEXT", "DETAILS"), rows)
         return _NOT_FOUND if any(job.needs_attention for job in found) else _OK
 
     def _list_runs(self, prefix: str, per_job: int) -> int:
         found = _records.run(self._client._contexts, functools.partial(jobs.last_runs, prefix=prefix, per_job=per_job))
         rows = [
-            (name, run.key, run.state, str(run.attempts), time.strftime("%Y-%m-%d %H:%M", time.gmtime(run.started)), run.host)
+            (name, run.key, run.word, str(run.attempts), time.strftime("%Y-%m-%d %H:%M", time.gmtime(run.started)), run.host)
             for name, run in found
         ]
         self._table(("JOB", "KEY", "STATE", "ATTEMPTS", "STARTED (UTC)", "HOST"), rows)
+        return _OK
+
+    def _list_since(self, prefix: str, seconds: float) -> int:
+        now = time.time() + self._client._contexts.clock_offset()
+        found = _records.run(self._client._contexts, functools.partial(jobs.runs_since, prefix=prefix, since=now - seconds, now=now))
+        self._table(("JOB", "KEY", "STATE", "ATTEMPTS", "STARTED (UTC)", "HOST", "DURATION"), [(name, *_cells(row, now)) for name, row in found])
         return _OK
 
     def _forget(self, name: str, key: str | None) -> int:
@@ -126,6 +132,18 @@ class CommandRunner:
         widths = [max(map(len, column)) for column in zip(*lines)]
         for line in lines:
             self._write("  ".join(map(str.ljust, line, widths)).rstrip())
+
+
+def _minute(moment: datetime.datetime | None) -> str:
+    return "-" if moment is None else f"{moment:%Y-%m-%d %H:%M}"
+
+
+def _cells(row: stored.Run | timeline.Missed, now: float) -> tuple[str, ...]:
+    if isinstance(row, timeline.Missed):
+        return row.key or "-", str(row), "0", minute(row.started), "-", "-"
+    seconds = max(0, now - row.started) if row.state == "running" else row.duration
+    length = "-" if row.state == "abandoned" else str(datetime.timedelta(seconds=round(seconds)))
+    return row.key, row.word, str(row.attempts), minute(row.started), row.host, length
 
 
 def _printable(text: str) -> str:

@@ -60,6 +60,18 @@ def corrected(estimate: Occurrence, recorded: Occurrence) -> Occurrence:
     return estimate
 
 
+def time_after(recorded: Occurrence, time: float) -> float | None:
+    """Returns the first time of a recorded schedule or period after another time, if that can be read."""
+    if recorded.next > time:
+        return recorded.next
+    with contextlib.suppress(*UNREADABLE):
+        if not recorded.is_scheduled:
+            return _occurrences.of_period(recorded.schedule, datetime.datetime.fromtimestamp(time, _UTC), zone_of_period(recorded)).next
+        if (crontab := crontab_of(recorded)) is not None:
+            return crontab.after(time)
+    return None
+
+
 def crontab_of(recorded: Occurrence) -> Crontab | None:
     """Returns the times of a recorded schedule, if cronsim agrees with the host that has recorded it."""
     if recorded.has_cron_schedule:

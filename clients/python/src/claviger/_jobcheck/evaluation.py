@@ -17,10 +17,17 @@ def status_of(job: JobHistory) -> JobStatus:
     if (missed := _overdue(job)) is not None:
         state, details = "overdue", f"{missed}; {details}" if details else missed
     warnings = [*(hosts.warnings_of(job) if state in ("ok", "running") else ()), *filter(None, [job.schedules.alternation(job.now)])]
-    details = "; ".join(filter(None, [details, job.gaps.text(), *(f"warning: {text}" for text in warnings)]))
-    if job.now < job.muted_until:
-        state, details = "muted", f"until {minute(job.muted_until)} UTC" + (f"; {details}" if details else "")
-    return JobStatus(job.name, state, None if job.success is None else _datetime(job.success.end), details, tuple(warnings), job.gaps.count)
+    if (host := job.host_that_ignores_pause) is not None:
+        warnings.append(f"it ran on {host} despite the pause. Upgrade Claviger there")
+    parts = [*map(str, job.pauses), details, job.gaps.text(), *(f"warning: {text}" for text in warnings)]
+    if host is None and any(not each.host for each in job.pauses):
+        state = "paused"
+    elif host is None and job.now < job.muted_until:
+        state, parts = "muted", [f"until {minute(job.muted_until)} UTC", *parts]
+    success = None if job.success is None else _datetime(job.success.end)
+    following = None if job.expectation is None else estimates.time_after(job.expectation, job.now)
+    next_time = None if following is None else _datetime(following)
+    return JobStatus(job.name, state, success, "; ".join(filter(None, parts)), tuple(warnings), job.gaps.count, next_time)
 
 
 def minute(time: float) -> str:
@@ -49,6 +56,8 @@ def _cause(run: Run) -> str:
 
 
 def _failure(run: Run, now: float) -> str:
+    if run.is_stopped:
+        return f"its run on {run.host} was {run.reason or 'stopped'}"
     how = ", which lost its lock" if run.state == "abandoned" else "" if run.status is None else f", with status {run.status}"
     where = f"on {run.host}{how}{_cause(run)}"
     if 0 < run.max_attempts <= run.attempts:

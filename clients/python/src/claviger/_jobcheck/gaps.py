@@ -19,16 +19,17 @@ class _Gap:
     """The keys that have not succeeded. Without a schedule that can be read, only the first of them is known."""
 
     def __init__(self, success: Occurrence, until: float, max_keys: int) -> None:
-        self._success, self._until = success, until
+        self._success, self.until = success, until
         self._rest = success.next  # The keys from this time on are unknown.
-        self.open: dict[str, None] = {}
+        self.open: dict[str, float] = {}
         self._has_schedule = False
         with contextlib.suppress(*estimates.UNREADABLE):
             if (step := _steps(success)) is not None:
                 for _ in range(max_keys):
                     if self._rest < until:
-                        key, self._rest = step(self._rest)
-                        self.open[key] = None
+                        key, following = step(self._rest)
+                        self.open.setdefault(key, self._rest)
+                        self._rest = following
                 self._has_schedule = True
         if not self._has_schedule:
             self.open.clear()
@@ -36,8 +37,8 @@ class _Gap:
 
     def _continue_at(self, time: float) -> None:
         self._rest = time
-        if 0 <= time < self._until:
-            self.open[_occurrences.key_of(time)] = None
+        if 0 <= time < self.until:
+            self.open[_occurrences.key_of(time)] = time
 
     def strike_out(self, run: stored.Run) -> None:
         """A caller that names the key records no next time, so the gap before the success stands for it."""
@@ -47,13 +48,18 @@ class _Gap:
 
     @property
     def count(self) -> int:
-        return max(len(self.open), self._rest < self._until)
+        return max(len(self.open), self._rest < self.until)
+
+    @property
+    def unknown_from(self) -> float | None:
+        """The time from which there may be further runs."""
+        return self._rest if self._rest < self.until else None
 
     def __str__(self) -> str:
         keys = list(self.open)
-        if self._rest < self._until:
+        if self._rest < self.until:
             runs = f"at least {len(keys)} runs" if len(keys) > 1 else "runs"
-            return f"{runs} were missed or failed from {_occurrences.key_of(self._success.next)} until {_occurrences.key_of(self._until)}"
+            return f"{runs} were missed or failed from {_occurrences.key_of(self._success.next)} until {_occurrences.key_of(self.until)}"
         if len(keys) == 1:
             return f"1 run was missed or failed: {keys[0]}"
         return f"{len(keys)} runs were missed or failed: {keys[0]} to {keys[-1]}"
@@ -102,6 +108,10 @@ class GapHistory:
             return ""
         earlier = self.count - newest.count
         return f"{newest}, and {earlier} earlier" if earlier else str(newest)
+
+    def with_unrecorded(self, gap: tuple[Occurrence, float] | None) -> list[_Gap]:
+        """Returns the gaps, the oldest first, and then one that has no record yet."""
+        return [*reversed(self._gaps()), *([] if gap is None else [_Gap(*gap, _MAX_KEYS)])]
 
     def _gaps(self) -> list[_Gap]:
         """Returns the newest first."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import dataclasses
 
+from .. import _pauses
 from .._occurrences import Occurrence
 from . import estimates, stored
 from .gaps import GapHistory
@@ -27,6 +28,7 @@ class JobHistory:
         self.newest: Run | None = None
         self.success: Run | None = None
         self.muted_until = 0.0
+        self.pauses: list[_pauses.Pause] = []
         self.schedules = ScheduleHistory()
         self.gaps = GapHistory()
         self.failed_attempts = b""
@@ -55,6 +57,9 @@ class JobHistory:
 
     def add_mute(self, value: bytes) -> None:
         self.muted_until = stored.end_of_mute(value)
+
+    def add_pauses(self, value: bytes) -> None:
+        self.pauses = _pauses.decoded(value, self.now)
 
     def add_failed_attempts(self, value: bytes) -> None:
         self.failed_attempts = value
@@ -143,10 +148,26 @@ class JobHistory:
     @property
     def expectation(self) -> Occurrence | None:
         """The occurrence that determines when the next run is due."""
-        open_start, later = self.open_start, self.later_start
+        open_start = self.open_start
         if open_start is not None and open_start.error is not None:
             return open_start.run.occurrence
-        if later is not None and self.sets_schedule(later):
+        return self._latest_schedule
+
+    @property
+    def unrecorded_gap(self) -> tuple[Occurrence, float] | None:
+        """The gap that the next run will record: the occurrence before it, and its end so far."""
+        own = self._latest_schedule
+        return (own, own.next + self.now - own.due + 0.001) if own and self.is_watched and self.now >= own.due else None
+
+    @property
+    def host_that_ignores_pause(self) -> str | None:
+        run = self.newest
+        is_ignored = run and not run.is_extra and any(each.covers(run.host) and run.started > each.since for each in self.pauses)
+        return run.host if run and is_ignored else None
+
+    @property
+    def _latest_schedule(self) -> Occurrence | None:
+        if (later := self.later_start) is not None and self.sets_schedule(later):
             return later.run.occurrence
         own = None if self.newest is None else self.newest.occurrence
         return estimates.corrected(*self._estimate) if self._estimate and self._estimate[0] == own else own

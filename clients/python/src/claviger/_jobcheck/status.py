@@ -6,7 +6,7 @@ import datetime
 from dataclasses import dataclass
 from typing import Literal
 
-State = Literal["overdue", "failed", "missing", "running", "ok", "muted"]
+State = Literal["overdue", "failed", "missing", "running", "ok", "muted", "paused"]
 
 
 @dataclass(frozen=True)
@@ -24,11 +24,13 @@ class JobStatus:
     details: str = ""
     """An explanation for people. Its wording may change."""
     warnings: tuple[str, ...] = ()
-    """Troubles that change no state: a host that keeps failing or cannot start the job, or two schedules that alternate."""
+    """Troubles that change no state: a host that keeps failing, cannot start the job or ignores a pause, or two schedules that alternate."""
     missed_runs: int = 0
     """The runs before the newest one that were missed or have failed. They change no state, and `details` names them."""
+    next: datetime.datetime | None = None
+    """The next scheduled time, or the start of the next period, in UTC."""
 
     @property
     def needs_attention(self) -> bool:
-        """Whether the job is overdue, has failed, is missing or has a warning, and is not muted."""
-        return self.state in ("overdue", "failed", "missing") or (bool(self.warnings) and self.state != "muted")
+        """Whether the job is overdue, has failed, is missing or has a warning, and is neither muted nor paused."""
+        return self.state in ("overdue", "failed", "missing") or (bool(self.warnings) and self.state not in ("muted", "paused"))

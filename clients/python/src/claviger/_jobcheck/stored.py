@@ -37,6 +37,14 @@ class Run:
     retry: float | None = None
     max_attempts: int = 0
     """0 if it is unknown."""
+    is_stopped: bool = False
+    is_extra: bool = False
+    """Whether the attempt was one that no pause holds back."""
+
+    @property
+    def word(self) -> str:
+        """The state as people see it."""
+        return "stopped" if self.is_stopped else self.state
 
     def awaits_retry(self, now: float) -> bool:
         """Whether the attempt has failed, and its host is expected to make another one (O48)."""
@@ -78,10 +86,11 @@ def run_of(key: str, value: bytes | str, *, expires: bool = False) -> Run | None
             occurrence: Occurrence | None = _runs.occurrence_of(key, fields)
         else:
             occurrence = estimates.of_bare_key(key, started) if expires and not is_kept else None
+        is_used_up = _runs.number(fields["attempts"]) == _runs.USED_UP
         run = Run(
             key,
             state,
-            _runs.number(fields["attempts"]),
+            _runs.number(fields.get("stopped", "1") if is_used_up else fields["attempts"]),
             _text(fields["host"]),
             started,
             occurrence,
@@ -94,6 +103,8 @@ def run_of(key: str, value: bytes | str, *, expires: bool = False) -> Run | None
             keep=_time(fields["keep_ms"]) if re.fullmatch(r"[1-9][0-9]{0,17}", fields.get("keep_ms", "")) else None,
             retry=_time(fields["retry_ms"]) if "retry_ms" in fields else None,
             max_attempts=_runs.number(fields.get("max_attempts", "0")),
+            is_stopped=is_used_up and state == "failed",
+            is_extra="again" in fields,
         )
     except (KeyError, ValueError):
         return None

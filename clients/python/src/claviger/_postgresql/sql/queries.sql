@@ -65,6 +65,9 @@ BEGIN
             key := replace(replace(readable(decode(key, 'escape')), '%2F', '/'), '%25', '%');
             state := field(form, 'state');
             attempts := field(form, 'attempts');
+            IF attempts = 2147483647 THEN -- claviger once stop has used them up.
+                attempts := coalesce(field(form, 'stopped'), '1');
+            END IF;
             host := field(form, 'host');
             started := to_timestamp(field(form, 'started_ms')::bigint / 1000.0);
             duration := field(form, 'duration_ms')::bigint * interval '1 ms';

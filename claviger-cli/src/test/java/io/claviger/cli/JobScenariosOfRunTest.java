@@ -39,6 +39,9 @@ class JobScenariosOfRunTest extends JobScenarios {
             if (process.running()) {
                 return Optional.empty();
             }
+            if (process.status() == 123 && process.err().contains(" is paused ")) {
+                return Optional.of("paused");
+            }
             String success = hasBegun() ? "ran" : "skipped";
             return Optional.of(
                     process.status() == 0 ? success : OUTCOMES.getOrDefault(process.status(), process.err()));

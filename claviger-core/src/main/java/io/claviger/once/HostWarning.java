@@ -23,6 +23,11 @@ public record HostWarning(String host, String text) {
         return job.hostWarnings();
     }
 
+    /** Returns the one of these warnings about a host that has run the job during its pause. */
+    public static Optional<HostWarning> ofIgnoredPause(JobStatus job) {
+        return job.pauseWarning();
+    }
+
     /** Returns the warning about a host that could not start the job. It makes no attempt, so {@link #of} lacks it. */
     public static Optional<HostWarning> ofFailedStart(JobStatus job) {
         return job.startWarning();

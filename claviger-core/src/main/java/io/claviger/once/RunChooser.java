@@ -47,7 +47,8 @@ final class RunChooser {
         boolean hasAttemptLeft(int limit) {
             return stored.isEmpty()
                     || stored.flatMap(JobRun::of)
-                            .filter(run -> run.state() != JobRun.State.SUCCEEDED && run.attempts() < limit)
+                            .filter(run ->
+                                    run.state() != JobRun.State.SUCCEEDED && !run.stopped() && run.attempts() < limit)
                             .isPresent();
         }
     }

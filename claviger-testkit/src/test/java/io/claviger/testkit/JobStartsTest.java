@@ -15,6 +15,7 @@ import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.CronTimetable;
+import io.claviger.once.JobPause;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.once.JobStartRecorder;
@@ -332,6 +333,25 @@ class JobStartsTest {
                 .contains(new JobStatus.IdleStarts(2, "web2", Instant.ofEpochMilli(1_774_900_000_000L)));
         assertThat(job.mutedUntil()).contains(day(2));
         assertThat(status(day(2)).overdueSince()).contains(day(1));
+    }
+
+    @Test
+    void O53_O54_pausesAndAStoppedRunOfTheFirstFormatAreRead() throws IOException {
+        put(
+                "job/v1",
+                Files.readString(Path.of("src/test/resources/job-stopped-1.txt"))
+                        .strip());
+        put(
+                "job/.item/check/     ",
+                Files.readString(Path.of("src/test/resources/job-pause-1.txt")).strip());
+        JobStatus job = status(day(1));
+        assertThat(job.lastRun()).extracting(JobRun::stopped, JobRun::attempts).containsExactly(true, 2);
+        assertThat(job.pauses())
+                .extracting(JobPause::text)
+                .containsExactly(
+                        "paused until 2026-04-01T18:30Z by ada@ops: new disk",
+                        "paused on web ä until 2026-04-02T18:30Z by bob@ops");
+        assertThat(status(day(2)).pauses()).hasSize(1);
     }
 
     @Test

@@ -29,6 +29,12 @@ public record CrontabLine(
     /** The longest command of a marked line. The system passes no argument of twice this length. */
     public static final int MAX_LENGTH = 64 * 1024;
 
+    /** Skips the functions of {@code bin/claviger-sh}, plain assignments, and plain commands such as {@code cd /srv &&}. */
+    private static final Pattern FIRST_PROGRAM = Pattern.compile("(?:(?:echo|yes)\\(\\) \\{.*?; \\};){0,2}+"
+            + "(?:[ \\t(]*+(?:(?:cd|\\.|source|export|umask|set|test|\\[|sleep)[ \\t][^;&|'\"\\\\`(]*+(?:&&|\\|\\||;)"
+            + "|\\w++=[\\w./:$-]*+[ \\t])){0,20}+"
+            + "[ \\t(]*+(?:exec[ \\t]++)?+([\\w./~$-]++)(?=[ \\t;&|<>)]|$)");
+
     /** What {@code bin/claviger-sh} accepts. */
     private static final Pattern MARKED =
             Pattern.compile("(?s)once\\([ \\t]*+(?!-)([-\\w./:=@+, \\t]++)\\)[ \\t]*+(.+)");
@@ -64,6 +70,17 @@ public record CrontabLine(
         List<String> words = new ArrayList<>(command.subList(SHELL_OF_LINE, command.size()));
         words.addAll(List.of("-c", environment.getOrDefault(COMMAND_VARIABLE, ""), command.get(SHELL_OF_LINE - 1)));
         return words;
+    }
+
+    /**
+     * Returns the program of the marked line for which a program with these variables was started: its first command,
+     * apart from one that prepares the shell. It is never an argument or the value of a variable, which may be a secret.
+     */
+    public static Optional<String> program(Map<String, String> environment) {
+        return Optional.ofNullable(environment.get(COMMAND_VARIABLE))
+                .map(FIRST_PROGRAM::matcher)
+                .filter(Matcher::lookingAt)
+                .map(found -> found.group(1));
     }
 
     /** Returns the file of the line. */

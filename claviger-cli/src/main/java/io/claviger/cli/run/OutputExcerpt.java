@@ -91,14 +91,19 @@ final class OutputExcerpt {
         return isCut ? FailedAttempt.Output.ofEnd(text()) : FailedAttempt.Output.of(text());
     }
 
-    /** Returns the text. Each stack trace has only its first frames. */
+    /** Returns the text. If a record has no room for all of it, each stack trace has only its first frames. */
     String text() {
+        String whole = text(Integer.MAX_VALUE - 1);
+        return !isCut && whole.length() <= FailedAttempt.Output.MAX_LENGTH ? whole : text(MAX_FRAMES);
+    }
+
+    private String text(int maxFrames) {
         List<String> kept = new ArrayList<>();
         int frames = 0;
         for (String line : lines) {
             frames = FRAME.matcher(line).matches() ? frames + 1 : 0;
-            if (frames <= MAX_FRAMES + 1 && !(kept.isEmpty() && line.isEmpty())) {
-                kept.add(frames > MAX_FRAMES ? "\t..." : line);
+            if (frames <= maxFrames + 1 && !(kept.isEmpty() && line.isEmpty())) {
+                kept.add(frames > maxFrames ? "\t..." : line);
             }
         }
         return String.join("\n", kept).stripTrailing();

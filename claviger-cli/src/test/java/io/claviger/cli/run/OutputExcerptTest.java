@@ -55,9 +55,11 @@ class OutputExcerptTest {
 
     @Test
     void O38_aLongStackTraceLeavesRoomForItsCause() {
-        assertThat(of("java.io.IOException: no\n" + "\tat a.B.c(B.java:1)\n".repeat(200) + "done\n")
+        assertThat(of("java.io.IOException: no\n" + "\tat a.B.c(B.java:1)\n".repeat(220) + "done\n")
                         .text())
                 .isEqualTo("java.io.IOException: no\n" + "\tat a.B.c(B.java:1)\n".repeat(3) + "\t...\ndone");
+        String fitting = "java.io.IOException: no\n" + "\tat a.B.c(B.java:1)\n".repeat(22) + "done";
+        assertThat(of(fitting).text()).isEqualTo(fitting);
     }
 
     @Test

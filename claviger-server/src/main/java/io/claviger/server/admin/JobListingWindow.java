@@ -46,7 +46,7 @@ final class JobListingWindow {
      * The jobs of a listing.
      *
      * @param prefix the start of their names
-     * @param text a part of their names, in any case
+     * @param text a part of their names or of their last hosts, in any case
      */
     record Selection(String prefix, String text, JobFilter filter) {
         static final Selection ALL = new Selection("", "", JobFilter.ALL);
@@ -93,7 +93,8 @@ final class JobListingWindow {
             RecordScanner records, Selection selection, JobStatusScanner.Scope scope, @Nullable SortKey after) {
         this.records = records;
         this.selection = selection;
-        this.hasText = Listings.matches(selection.text(), JobStatus::name);
+        this.hasText = Listings.<JobStatus>matches(selection.text(), JobStatus::name)
+                .or(Listings.matches(selection.text(), job -> job.lastRun().host()));
         this.scope = scope;
         this.after = after;
     }

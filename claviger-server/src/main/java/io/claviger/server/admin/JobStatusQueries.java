@@ -1,10 +1,12 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.RecordView;
+import io.claviger.once.JobPause;
 import io.claviger.once.JobStatus;
 import io.claviger.once.JobStatusEvaluator;
 import io.claviger.once.Occurrence;
 import io.claviger.server.access.Caller;
+import io.claviger.server.admin.JobRunsPage.Position;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class JobStatusQueries {
     /** On a page, the keys and hosts of one job's runs have at most this many characters. Older runs are left out. */
     static final int MAX_RUNS_LENGTH = Occurrence.KEPT_RUNS * 128;
+
+    /** A job shows at most this many of its pauses. */
+    private static final int MAX_PAUSES = 10;
 
     private final RecordScanScheduler scans;
     private final Caller caller;
@@ -58,8 +63,12 @@ public final class JobStatusQueries {
             @Nullable String missed,
             @Nullable IdleStarts idleStarts,
             JobPageSearch.Run lastRun,
-            List<JobPageSearch.Run> runs) {
-        static Job of(JobStatus job, boolean watched, List<JobPageSearch.Run> runs) {
+            List<JobPageSearch.Run> runs,
+            @Nullable Position older,
+            boolean paused,
+            List<String> pauses,
+            @Nullable WaitingStart waitingStart) {
+        static Job of(JobStatus job, boolean watched, List<JobPageSearch.Run> runs, Optional<Position> older) {
             return new Job(
                     job.name(),
                     job.state().word(),
@@ -88,13 +97,24 @@ public final class JobStatusQueries {
                                     idle.count(), idle.host(), idle.last().toEpochMilli()))
                             .orElse(null),
                     JobPageSearch.Run.of(job.lastRun(), job.reason()),
-                    runs);
+                    runs,
+                    older.orElse(null),
+                    job.isPaused(),
+                    job.pauses().stream().limit(MAX_PAUSES).map(JobPause::text).toList(),
+                    job.openStart()
+                            .filter(start -> start.error().isEmpty())
+                            .map(start ->
+                                    new WaitingStart(start.host(), start.time().toEpochMilli()))
+                            .orElse(null));
         }
 
         private static @Nullable Long millis(Optional<Instant> time) {
             return time.map(Instant::toEpochMilli).orElse(null);
         }
     }
+
+    /** A start that has not got its lock. */
+    record WaitingStart(String host, long timeMillis) {}
 
     record IdleStarts(int count, String host, long lastMillis) {}
 
@@ -103,14 +123,19 @@ public final class JobStatusQueries {
         this.caller = caller;
     }
 
-    /** Returns a page, from 1, of the jobs whose names begin with a prefix, and contain a text in any case. */
+    /** Returns a page, from 1, of the jobs whose names begin with a prefix, and contain a text, or whose last hosts do. */
     public CompletableFuture<Object> page(String prefix, String text, JobFilter filter, int page) {
         return scans.submit(caller, new AllJobsScan(new JobListingWindow.Selection(prefix, text, filter)), page);
     }
 
-    /** Returns a list with one job, or an empty one. */
-    public CompletableFuture<Object> one(String name) {
-        return scans.submit(caller, new SingleJobScan(name), 1);
+    /** Returns a list with one job, or an empty one. The job has the runs before the one with a start and a key. */
+    public CompletableFuture<Object> one(String name, long beforeMillis, String beforeKey) {
+        return scans.submit(caller, new SingleJobScan(name, new Position(beforeMillis, beforeKey)), 1);
+    }
+
+    /** Returns the runs of all jobs within a time. */
+    public CompletableFuture<Object> timeline(JobTimelineScan scan) {
+        return scans.submit(caller, scan, 1);
     }
 
     /** Returns the first jobs for which {@code once check} fails, without their runs. */
@@ -125,7 +150,7 @@ public final class JobStatusQueries {
             return page -> {
                 JobDetailsReader details = new JobDetailsReader(records);
                 window.names((page - 1) * AdminConsoleService.PAGE_SIZE, AdminConsoleService.PAGE_SIZE)
-                        .forEach(name -> details.addWithRuns(name, details::forPage));
+                        .forEach(name -> details.addWithRuns(name, Position.END, details::forPage));
                 return details.listing(window);
             };
         }
@@ -144,11 +169,11 @@ public final class JobStatusQueries {
         }
     }
 
-    private record SingleJobScan(String name) implements RecordScanScheduler.Scan {
+    private record SingleJobScan(String name, Position before) implements RecordScanScheduler.Scan {
         @Override
         public IntFunction<Object> run(RecordScanner records) {
             JobDetailsReader details = new JobDetailsReader(records);
-            Optional<JobStatus> job = details.addWithRuns(name, UnaryOperator.identity());
+            Optional<JobStatus> job = details.addWithRuns(name, before, UnaryOperator.identity());
             Optional<JobStatus.State> state =
                     job.filter(found -> found.mutedUntil().isEmpty()).map(JobStatus::state);
             return page -> new Listing(
@@ -189,15 +214,15 @@ public final class JobStatusQueries {
             status(name, JobStatusScanner.Scope.WATCHED, record -> {})
                     .map(JobStatusEvaluator::watchedStatus)
                     .filter(job -> job.needsAttention() || !job.warnings().isEmpty())
-                    .ifPresent(job -> jobs.add(Job.of(job, true, List.of())));
+                    .ifPresent(job -> jobs.add(Job.of(job, true, List.of(), Optional.empty())));
         }
 
-        Optional<JobStatus> addWithRuns(String name, UnaryOperator<List<JobPageSearch.Run>> shorten) {
-            RecentJobRuns runs = new RecentJobRuns(name);
+        Optional<JobStatus> addWithRuns(String name, Position before, UnaryOperator<List<JobPageSearch.Run>> shorten) {
+            JobRunsPage runs = new JobRunsPage(name, before, records);
             return status(name, JobStatusScanner.Scope.ALL, runs::add).map(found -> {
                 JobStatus job = found.watchedStatus();
-                jobs.add(Job.of(
-                        job, found.isWatched() || found.isKeyed(), shorten.apply(runs.of(job, records.engine()))));
+                List<JobPageSearch.Run> shown = shorten.apply(runs.finish(found, job));
+                jobs.add(Job.of(job, found.isWatched() || found.isKeyed(), shown, runs.older()));
                 return job;
             });
         }

@@ -1,6 +1,6 @@
 // Run-once jobs: the list with the last runs of each job, the runs of one job, and the warning of the overview.
 import {FailedAttempts} from './attempts.js';
-import {Chip, Command, Example, Name, Nothing, Pager, Table, Top, Unread, exactly, parameter, searching, url, when} from './parts.js';
+import {Chip, Command, Example, Name, Nothing, Onward, Pager, Table, Top, Unread, exactly, parameter, searching, url, when} from './parts.js';
 import {html} from './preact.js';
 import {extraProblem, now, state, toLock} from './state.js';
 import {command, count, many, option, quote, shown, signalOf, span, whole} from './text.js';
@@ -19,7 +19,7 @@ const alarm = job => isMuted(job) ? 'dim' : style(job.state) ?? (job.warnings?.l
 
 const length = run => run.state === 'running' ? Math.max(0, now() - run.started_millis) : (run.duration_seconds ?? 0) * 1000;
 const took = run => run.state === 'running' ? whole(length(run)) : run.duration_seconds == null ? '' : span(length(run));
-const outcome = ({state: word, exit_status: status}) => !(status > 0) ? word
+const outcome = ({state: word, exit_status: status, stopped}) => stopped ? 'stopped' : !(status > 0) ? word
   : `${signalOf(status) ? 'killed' : status === TIMED_OUT ? 'timed out' : word} (${status})`;
 
 /** A sentence about an exit status that says more than that the command has failed. */
@@ -29,7 +29,9 @@ const meaning = ({exit_status: status}) => signalOf(status) ? `Status ${status} 
 /** If the last run of a failed job is not such a run, a later start has failed. */
 const isUnsuccessful = run => run.attempts > 0 && run.state !== 'succeeded';
 
-function condition({state: word, last_run: run, overdue_since_millis: since, warnings, missed_runs: missed}) {
+function condition({state: word, last_run: run, overdue_since_millis: since, warnings, missed_runs: missed, waiting_start: waiting}) {
+  if (word === 'running' && waiting && run.state !== 'running') return 'waiting for its lock';
+  if (word === 'failed' && run.stopped) return 'failed, stopped';
   if (word === 'overdue') return run.state === 'running' ? 'overdue, still running' : `overdue for ${whole(now() - since)}`;
   if (word === 'failed' && run.state === 'running') return 'failed, running again';
   if (word === 'failed') return isUnsuccessful(run) ? `failed, ${many(run.attempts, 'attempt')}` : 'failed to start';
@@ -44,8 +46,10 @@ const ReasonRow = ({text}) => text && html`<tr class="cause"><td colspan="2"><di
 
 const lastFailure = run => [run.host && `On ${run.host}:`, meaning(run), run.reason || (!meaning(run) && outcome(run))].filter(Boolean).join(' ');
 
-const lastReason = ({last_run: run, failure, warnings = []}) =>
-  [isUnsuccessful(run) && run.state !== 'running' ? lastFailure(run) : failure ?? run.reason, ...warnings].filter(Boolean).join('; ');
+const lastReason = ({last_run: run, failure, warnings = [], pauses = []}) =>
+  [...pauses, isUnsuccessful(run) && run.state !== 'running' ? lastFailure(run) : failure ?? run.reason, ...warnings].filter(Boolean).join('; ');
+
+const lastStart = run => html`${when(run.started_millis)}<span class="dim">${' on '}${shown(run.host)}</span>`;
 
 const lastSuccess = job => job.last_success_millis == null ? 'never' : when(job.last_success_millis);
 
@@ -76,11 +80,14 @@ const Legend = () => html`<p class="legend">${Object.entries(BARS).map(([name, w
 // ---------- All jobs
 
 const JobRow = ({job}) => html`<tr data-row class=${job.gone && 'gone'}>
-  <td><${JobLink} name=${job.name} /><div class="under"><${Bars} runs=${job.runs} /></div></td>
-  <td class=${alarm(job)} title=${job.failure}>${isMuted(job) ? 'muted' : condition(job)}<div class="under one">${due(job)}</div></td>
+  <td><${JobLink} name=${job.name} /><div class="under"><${Bars} runs=${job.runs} /></div>
+    <div class="under one">${lastStart(job.last_run)}</div></td>
+  <td class=${alarm(job)} title=${job.failure}>${job.paused ? 'paused' : isMuted(job) ? 'muted' : condition(job)}
+    <div class="under one">${due(job)}</div><div class="under">${took(job.last_run) && html`took ${took(job.last_run)}, `}success ${lastSuccess(job)}</div></td>
   <td class="w1 gauge"><${Bars} runs=${job.runs} /></td><td class="num w2">${took(job.last_run)}</td>
   <td class="w2" title=${[job.schedule, job.zone].filter(Boolean).join(' in ')}><code>${shown(job.schedule ?? '')}</code></td>
-  <td class="w2">${lastSuccess(job)}</td><td class="dim w1">${due(job)}</td></tr>
+  <td class="w2">${lastSuccess(job)}</td><td class="dim w1">${due(job)}</td>
+  <td class="w1" title=${job.last_run.host}>${lastStart(job.last_run)}</td></tr>
   <${ReasonRow} text=${lastReason(job)} />`;
 
 function Filters({data}) {
@@ -104,17 +111,18 @@ export const jobs = {
   command: () => 'claviger once check' + url(),
   content() {
     const {data, route} = state;
-    const top = html`<${Top} title="Jobs" label="Search name" end=${html`<${Incomplete} />`}><${Filters} data=${data} /><//>
+    const top = html`<${Top} title="Jobs" label="Search name or host"
+      end=${html`<${Incomplete} /><a class="more end" href="#/timeline">Timeline</a>`}><${Filters} data=${data} /><//>
       <${Unwatched} n=${data.failed_unwatched} />`;
     if (!data.jobs.length) {
-      return html`${top}${route.p.size ? html`<${Nothing} what="job" where="Names are searched." />`
+      return html`${top}${route.p.size ? html`<${Nothing} what="job" where="Names, and the hosts of the last runs, are searched." />`
         : html`<div class="center"><h1>No run-once job has run</h1>
             <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
             <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
     }
-    return html`${top}<div class="rows"><${Table} name="jobs" columns=${[[''], ['', 176], ['w1', 291], ['w2', 88], ['w2', 128], ['w2', 120], ['w1', 168]]}
+    return html`${top}<div class="rows"><${Table} name="jobs" columns=${[[''], ['', 160], ['w1', 171], ['w2', 88], ['w2', 120], ['w2', 112], ['w1', 152], ['w1', 160]]}
         head=${[['', 'Job'], ['', 'State'], ['w1', 'Last 30 runs'], ['num w2', 'Duration'], ['w2', 'Schedule'], ['w2', 'Last success'],
-          ['w1', 'Due']]}>
+          ['w1', 'Due'], ['w1', 'Last start']]}>
       <tbody>${data.jobs.map(job => html`<${JobRow} key=${job.name} job=${job} />`)}</tbody><//></div>
       <${Pager} found=${data.found} /><${Legend} />`;
   },
@@ -123,8 +131,8 @@ export const jobs = {
 // ---------- One job
 
 const RunRow = ({run}) => html`<tr>
-  <td>${when(run.started_millis)}${run.key && html`<div class="under one">${shown(run.key)}</div>
-    <div class="under one">on ${shown(run.host)}</div>`}</td>
+  <td>${when(run.started_millis)}${run.key && html`<div class="under one">${shown(run.key)}</div>`}
+    ${run.host && html`<div class="under one">on ${shown(run.host)}</div>`}</td>
   <td class="w1"><${Name} text=${run.key} /></td><td class=${style(run.state)}>${outcome(run)}</td>
   <td class="w1" title=${run.host}>${shown(run.host)}</td>
   <td class=${run.attempts > 1 ? 'num w1 wait' : 'num w1'}>${run.attempts > 0 && count(run.attempts)}</td><td class="num">${took(run)}</td></tr>
@@ -138,7 +146,7 @@ function Facts({job}) {
     ['Tolerance', tolerance > 0 && span(tolerance * 1000)],
     ['Last success', lastSuccess(job)],
     ['Due', due(job)],
-    ['Mute ends', isMuted(job) && when(job.muted_until_millis)],
+    [job.paused ? 'Silent until' : 'Mute ends', isMuted(job) && when(job.muted_until_millis)],
   ];
   return html`<dl class="facts">${facts.map(([term, value]) => value && html`<dt>${term}</dt><dd class="one">${value}</dd>`)}</dl>`;
 }
@@ -148,7 +156,9 @@ const sentence = text => html`${' '}${shown(text[0].toUpperCase() + text.slice(1
 function StatusLine({job}) {
   const {failure, idle_starts: idle} = job;
   return html`<p class="why"><span class=${alarm(job)}>This job ${job.state === 'failed' ? 'has' : 'is'} ${condition(job)}.</span>
-    ${isMuted(job) && ' It is muted, so it raises no alert.'}
+    ${job.waiting_start && html`${' '}It was started ${when(job.waiting_start.time_millis)} on ${shown(job.waiting_start.host)}, and has not got its lock.`}
+    ${job.pauses?.map(pause => sentence('it is ' + pause))}
+    ${isMuted(job) && !job.paused && ' It is muted, so it raises no alert.'}
     ${failure && sentence(failure)}${failure && isUnsuccessful(job.last_run) && ' ' + meaning(job.last_run)}
     ${job.missed && sentence(job.missed)}
     ${job.warnings?.map(warning => html`${' '}Warning: ${shown(warning.replace(/\.$/, ''))}.`)}
@@ -183,7 +193,10 @@ function Commands({job}) {
   const mute = time => command(`claviger once mute${url()} --for ${time}`, job.name);
   const commands = [
     rerunCommand(job),
-    isMuted(job) ? ['End the mute:', mute('0')] : job.schedule == null ? [] : ['Mute it during a pause:', mute('2d')],
+    job.paused ? [] : isMuted(job) ? ['End the mute:', mute('0')] : job.schedule == null ? [] : ['Silence its alerts:', mute('2d')],
+    job.paused ? ['End the pause:', command('claviger once resume' + url(), job.name)]
+      : ['Hold it back:', command(`claviger once pause${url()} --for 2h`, job.name)],
+    job.last_run.state === 'running' ? ['Stop this run for good:', command('claviger once stop' + url(), job.name)] : [],
     ['Retire it, and delete its runs:', command(`claviger once forget${url()} --all`, job.name)],
   ];
   return commands.map(([purpose, text]) => text && html`<p class="dim">${purpose}</p><${Command} text=${text} />`);
@@ -191,20 +204,24 @@ function Commands({job}) {
 
 export const job = {
   title: () => state.route.argument,
-  path: ({argument}) => 'job-states?' + new URLSearchParams({name: argument}),
+  path: ({argument, p}) => 'job-states?' + new URLSearchParams([['name', argument], ...p]),
   extra: ({argument}) => 'job-attempts?' + new URLSearchParams({name: argument}),
   command: () => command('claviger once check' + url(), state.route.argument),
   content() {
     const name = state.route.argument;
     const found = state.data.jobs.find(each => each.name === name);
     const top = html`<a class="crumb" href="#/jobs">Jobs</a><div class="top"><h1 class="name">${shown(name)}</h1><${Incomplete} /></div>`;
-    if (!found) return html`${top}<p class="why">No run is recorded under this name.</p>`;
+    if (!found) {
+      return html`${top}<p class="why">${state.extra.isDenied ? shown(state.extra.problem + '.') : 'No run is recorded under this name.'}</p>`;
+    }
+    const older = found.older && {before: String(found.older.started_millis), before_key: found.older.key};
     return html`${top}<${StatusLine} job=${found} />
       <div class="split"><div class="rows">
         ${extraProblem() ? html`<${Unread} what="failed attempts" />` : html`<${FailedAttempts} attempts=${state.extra.answer?.attempts} />`}
         <${Table} columns=${[[''], ['w1', '24%'], ['', 128], ['w1', '18%'], ['w1', 88], ['', 88]]}
           head=${[['', 'Started'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['num', 'Duration']]}>
-        <tbody>${found.runs.map(run => html`<${RunRow} run=${run} />`)}</tbody><//></div>
+        <tbody>${found.runs.map(run => html`<${RunRow} run=${run} />`)}</tbody><//>
+        <${Onward} first=${state.route.p.has('before')} firstLabel="Newest runs" next=${older} nextLabel="Older runs" /></div>
       <aside class="runs"><${Bars} runs=${found.runs} /><${Legend} /><${Facts} job=${found} />
         <a class="more" href=${toLock(name)}>The lock and its history</a><${Commands} job=${found} /></aside></div>`;
   },

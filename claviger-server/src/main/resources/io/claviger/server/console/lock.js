@@ -51,7 +51,7 @@ function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
     + `${times >= UNUSUAL ? `, ${count(times)} times longer than usual` : ''}${waits}`;
 }
 
-const canStop = claim => state.data.may_unlock && !claim.parked && !claim.kept && (!claim.revoked || isDetached(claim));
+const canStop = claim => state.data.may_unlock && !claim.parked;
 
 /** The first two cells of a holder or a waiter. They name its limit if others have another one. */
 function Client({claim, hasLimits}) {
@@ -73,7 +73,7 @@ function Holders({lock}) {
   const title = limit ? `Holders: ${limit.used}${limit.limits}`
     : lock.capacity > 1 && !isReadWrite(lock) ? `Holders: ${held} of ${count(lock.capacity)} permits`
     : several ? 'Holders: ' + held : 'Holder';
-  const left = claim => claim.revoked && !isDetached(claim) ? html`<span class="bad">stopping</span>` : html`<${Lease} claim=${claim} bar />`;
+  const left = claim => claim.revoked && !isDetached(claim) ? html`<span class="bad">stopping${claim.lease_left_seconds != null && ', ' + leaseLeft(claim)}</span>` : html`<${Lease} claim=${claim} bar />`;
   const button = claim => canStop(claim) && html`<button class="copy bad" onclick=${() => askToStop(claim)}
     aria-label=${'Force release of ' + plain(claim.client)}>Release…</button>`;
   return html`<section><h2>${title}</h2>
@@ -104,7 +104,7 @@ function Past({name, events, holders}) {
   const earliest = state.data.lock?.capacity === 1 ? events.find(event => event.held_seconds != null)?.time_millis ?? 0 : 0;
   const granted = holders.filter(claim => !claim.parked)
     .map(claim => ({number: claim.token, time_millis: Math.max(earliest, began(claim)), title: 'Granted', client: claim.client}));
-  const all = [...granted.slice(-SHOWN_GRANTS).reverse(), ...events];
+  const all = [...granted.slice(-SHOWN_GRANTS).reverse(), ...events].sort((a, b) => b.time_millis - a.time_millis);
   return html`<section><h2>History</h2>
     <ul class="log">${all.map(event => html`<li key=${event.number}>
       <span class="dim" title=${new Date(event.time_millis).toISOString()}>${stamp(event.time_millis, now())}</span>
@@ -117,6 +117,7 @@ function Past({name, events, holders}) {
 
 export const lock = {
   path: ({argument}) => 'lock?' + new URLSearchParams({name: argument}),
+  extra: ({argument}) => 'job-states?' + new URLSearchParams({name: argument}),
   command: () => command(`claviger ${state.data.in_use || !state.data.may_read_history ? 'why' : 'history'}${url()}`, state.route.argument),
   title: () => state.route.argument,
   content() {
@@ -127,6 +128,7 @@ export const lock = {
       <div class="top"><h1 class="name">${shown(name)}</h1>
         ${stop && html`<button class="btn danger end" onclick=${() => askToStop(lock.holders[0])}>Force release…</button>`}</div>
       <p class="why">${lock ? shown(why(state.data)) : 'This lock is free. No client holds it or waits for it.'}</p>
+      ${state.extra.answer?.jobs.length > 0 && html`<p class="sub"><a href=${'#/job/' + encodeURIComponent(name)}>The runs of this job</a></p>`}
       ${lock?.holders.length > 0 && !state.data.may_unlock
         && html`<p class="sub">${lacksRole('force a release', 'admin for this lock')}</p>`}
       ${lock ? html`<div class="split"><div>${lock.holders.length > 0 && html`<${Holders} lock=${lock} />`}
@@ -138,19 +140,25 @@ export const lock = {
 // ---------- Forced release: asks first, and says what will happen
 
 function askToStop(claim) {
-  state.dialog = {claim, lock: state.data.lock, name: state.route.argument, atOnce: claim.revoked, problem: ''};
+  state.dialog = {claim, lock: state.data.lock, name: state.route.argument, atOnce: claim.revoked || claim.kept, opener: document.activeElement, problem: ''};
   update();
 }
 
 function close() {
+  const {opener} = state.dialog ?? {};
   state.dialog = null;
   update();
+  opener?.focus();
 }
 
 function consequences({claim, lock, atOnce}) {
   const {client} = claim;
   const [next] = lock.waiters;
   const free = next ? `${plain(next.client)} gets the lock` : 'The lock is free';
+  if (claim.kept) return ['Its work has ended, and only its minimum time is left.', `${free} at once.`];
+  if (claim.revoked && !isDetached(claim)) {
+    return [`${client.program} has not confirmed that it has stopped. If it still works, it does so beside the next holder.`, `${free} at once.`];
+  }
   if (isDetached(claim)) {
     return ['No process is notified or stopped. If the pipeline still runs, its next claviger renew fails.',
       atOnce ? `${free} at once, even if a step still works.` : `${free} after claviger release, at the latest in ${leaseLeft(claim)}.`];
@@ -196,7 +204,7 @@ export function Release() {
   };
   const process = client.user ? `User ${client.user}, pid ${client.pid}, has held ` : 'It has held ';
   return html`<dialog ref=${box} aria-labelledby="ask" oncancel=${event => { event.preventDefault(); close(); }}>
-    <h1 id="ask">${detached ? 'Revoke the lock of' : 'Stop'} ${shown(plain(client))}?</h1>
+    <h1 id="ask">${detached ? 'Revoke the lock of' : atOnce ? 'Free the lock of' : 'Stop'} ${shown(plain(client))}?</h1>
     ${current ? html`<p>${shown(process)}<span class="name">${shown(name)}</span> for ${whole(lasting(claim.seconds))}.</p>`
       : html`<p>It has just stopped holding <span class="name">${shown(name)}</span>.</p>`}
     <ol>${consequences({...state.dialog, claim}).map(text => html`<li>${shown(text)}</li>`)}</ol>

@@ -4,6 +4,7 @@ export const PAGE = 50;          // rows on a page, as the server sends them
 const SECONDS = 300;             // the length of the charts
 const PATIENCE = 10_000;
 const LONGEST_PAUSE = 8_000;     // between two requests: the page counts on, so old data would look current
+const SLOW = 3_000;              // after this wait for an answer, the page says that its data is old
 const POINTER_REST = 5_000;      // after this time, a resting pointer does not hold the rows any more
 
 export const state = {
@@ -22,6 +23,7 @@ export const state = {
   server: null,
   full: '',                      // what the server says about its full disk or memory; empty if it has room
   warnings: [],                  // the limits of records that are nearly reached, the fullest first
+  hasMoved: false,               // whether the previous address is one of this page
   paused: false,
   unseen: 0,                     // rows that came while the list stood still
   dialog: null,                  // the grant that is about to be released
@@ -33,6 +35,7 @@ let render = () => {};
 let clockAhead = 0;              // the server's clock minus that of the browser
 let answered = 0;                // when the data came, by the browser's clock
 let wasHidden = false;           // whether the page has been hidden since
+let waiting = null;              // since when an answer is awaited
 let timer = 0;
 let moved = 0;                   // when the pointer or a key was last used
 
@@ -40,6 +43,8 @@ export const update = () => render();
 
 /** The server's clock. While no answers come, it shows the time of the data. */
 export const now = () => (state.data && (state.lost || wasHidden) ? answered : state.lost?.since ?? Date.now()) + clockAhead;
+/** Whether the data has waited for its next answer so long that it may mislead. */
+export const isOld = () => !!state.data && waiting !== null && performance.now() - waiting > SLOW;
 /** The moment at which something was this many seconds old. */
 export const ago = seconds => state.data.time_millis - seconds * 1000;
 /** When a grant began. The server counts whole seconds, so the earliest moment that it told is the best. */
@@ -70,9 +75,10 @@ function read() {
 /** The address of this view with some parameters changed. The pages begin again, unless one of them is named. */
 export function to(change) {
   const p = new URLSearchParams(state.route.p);
-  for (const page of ['page', 'after', 'before']) p.delete(page);
+  for (const page of ['page', 'after', 'before', 'before_key']) p.delete(page);
   for (const [key, value] of Object.entries(change)) value ? p.set(key, value) : p.delete(key);
-  const path = state.route.view === 'overview' ? '' : state.route.view;
+  const {view, argument} = state.route;
+  const path = view === 'overview' ? '' : view + (argument && '/' + encodeURIComponent(argument));
   return `#/${path}${p.size ? '?' + p : ''}`;
 }
 
@@ -211,6 +217,7 @@ async function fetchExtra(path, extra) {
     Object.assign(extra, {answer: await ask(path), problem: ''});
   } catch (failure) {
     isDenied = failure.status === 403;
+    extra.isDenied = isDenied;
     extra.problem = failure.status ? failure.message : 'no response';
   }
   if (!isDenied) extra.next = performance.now() + 2 * pauseAfter(begun);
@@ -250,6 +257,7 @@ export async function load() {
   const asked = state.route;
   const begun = performance.now();
   let pause = 1000;
+  waiting ??= begun;
   try {
     await fetchView(asked);
     if (asked !== state.route) return;
@@ -265,8 +273,10 @@ export async function load() {
 }
 
 function accept(answer, server) {
+  const wasOld = isOld();
+  waiting = null;
   clockAhead = answer.time_millis - Date.now();
-  const first = !state.data || state.stale || state.lost || state.signIn || wasHidden;
+  const first = !state.data || state.stale || state.lost || state.signIn || wasHidden || wasOld;
   [answered, wasHidden] = [Date.now(), document.hidden];
   if (state.signIn) tabs.postMessage(known());
   Object.assign(state, {server, lost: null, outage: null, problem: '', signIn: '', unseen: 0});
@@ -314,6 +324,7 @@ function steady(old, fresh) {
 // ---------- Start
 
 function open() {
+  waiting = null;
   Object.assign(state, {route: read(), data: null, extra: {}, stale: false, problem: '', denied: '', paused: false, unseen: 0, dialog: null, picked: null});
   load();
 }
@@ -325,6 +336,7 @@ export function start(all, draw) {
     addEventListener(use, () => { moved = Date.now(); }, {passive: true});
   }
   addEventListener('hashchange', () => {
+    state.hasMoved = true;
     scrollTo(0, 0);
     open();
   });

@@ -135,7 +135,7 @@ class JobListingsTest {
     }
 
     private JobStatusQueries.Listing one(String name) {
-        return (JobStatusQueries.Listing) states.one(name).join();
+        return (JobStatusQueries.Listing) states.one(name, Long.MAX_VALUE, "").join();
     }
 
     @ParameterizedTest
@@ -161,7 +161,8 @@ class JobListingsTest {
         JobStatusQueries.Job listed = page(1).jobs().get(0);
         assertThat(listed.lastRun().reason()).isEqualTo(reason);
         assertThat(listed.runs()).hasSize(30).allMatch(run -> run.reason() == null);
-        assertThat(((JobStatusQueries.Listing) states.one("job").join())
+        assertThat(((JobStatusQueries.Listing)
+                                states.one("job", Long.MAX_VALUE, "").join())
                         .jobs()
                         .get(0)
                         .runs())

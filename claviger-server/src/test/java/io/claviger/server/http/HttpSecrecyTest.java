@@ -50,6 +50,7 @@ class HttpSecrecyTest {
             "jobs?q=s",
             "job-states",
             "job-states?troubled=true",
+            "job-timeline",
             "job-states?name=" + SECRET + "0",
             "events",
             "events?q=secret",

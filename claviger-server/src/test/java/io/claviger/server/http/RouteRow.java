@@ -74,6 +74,7 @@ record RouteRow(String route, int status, Set<String> allowed, String query, Str
                 row("GET /api/v1/locks", 200, IDENTITIES, ""),
                 row("GET /api/v1/jobs", 200, IDENTITIES, ""),
                 row("GET /api/v1/job-states", 200, IDENTITIES, ""),
+                row("GET /api/v1/job-timeline", 200, IDENTITIES, ""),
                 row("GET /api/v1/job-attempts", 200, LOCK_OR_READ, "?name=NAME"),
                 row("GET /api/v1/records", 200, IDENTITIES, ""),
                 row("GET /api/v1/events", 200, IDENTITIES, ""),

@@ -1,6 +1,7 @@
 package io.claviger.spring.internal.reactive;
 
 import io.claviger.DistributedLock;
+import io.claviger.JobPausedException;
 import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.backend.LeaseLossCheck;
@@ -140,14 +141,36 @@ public final class ReactiveLockOperator {
                 .filter(outer -> outer.enterWith(work))
                 .ifPresent(outer -> released.thenRun(() -> outer.leaveWith(work)));
         CompletableFuture<Optional<SharedLease>> granted = new CompletableFuture<>();
-        predecessor().thenRun(() -> take(leaseQueue, granted)).exceptionally(fault -> {
-            released.complete(null);
-            granted.completeExceptionally(UserCallbacks.cause(fault));
-            return null;
-        });
+        predecessor()
+                .thenCompose(_ -> refuseIfPaused())
+                .thenRun(() -> take(leaseQueue, granted))
+                .exceptionally(fault -> {
+                    released.complete(null);
+                    granted.completeExceptionally(UserCallbacks.cause(fault));
+                    return null;
+                });
         return Mono.fromFuture(granted, true)
+                .onErrorResume(JobPausedException.class, this::paused)
                 .flatMapMany(acquired ->
                         acquired.map(shared -> granted(shared, transaction)).orElseGet(this::notGranted));
+    }
+
+    /** A scheduled call blocks for its request anyway, which must stay in the scheduler's thread. */
+    private CompletableFuture<Void> refuseIfPaused() {
+        CompletableFuture<Void> checked =
+                job.map(method::refuseIfPaused).orElseGet(() -> CompletableFuture.completedFuture(null));
+        if (scheduled.isPresent()) {
+            UserCallbacks.join(checked);
+        }
+        return checked;
+    }
+
+    private Mono<Optional<SharedLease>> paused(JobPausedException pause) {
+        if (scheduled.isEmpty()) {
+            return Mono.error(pause);
+        }
+        RunOnceJobCall.logPause(pause);
+        return Mono.empty();
     }
 
     private Flux<Object> notGranted() {

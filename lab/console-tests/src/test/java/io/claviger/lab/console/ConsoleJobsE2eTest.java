@@ -97,7 +97,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertShows(rows.nth(1), "failed, 3 attempts");
         assertThat(rows.nth(0).locator(".gauge .bar")).hasCount(30);
         assertShows(rows.nth(2), "On web1: failed (1)");
-        assertThat(rows.nth(3).locator(".gauge .bars")).hasAttribute("aria-label", "27 succeeded, 1 failed, 2 missed");
+        assertThat(rows.nth(3).locator(".gauge .bars")).hasAttribute("aria-label", "27 succeeded, 1 failed");
         Locator bars = rows.nth(3).locator(".gauge .bar");
         assertThat(requireNonNull(bars.nth(3).boundingBox()).height)
                 .isGreaterThan(requireNonNull(bars.nth(0).boundingBox()).height);
@@ -284,6 +284,7 @@ class ConsoleJobsE2eTest extends BrowserTest {
             "TZ=Europe/Berlin claviger run" + url + " --again --once-per '30 8 * * 1-5; 0 10 * * 6,0'" + quoted
                     + " -- COMMAND",
             "claviger once mute" + url + " --for 2d" + quoted,
+            "claviger once pause" + url + " --for 2h" + quoted,
             "claviger once forget" + url + " --all" + quoted
         });
         shootAll("jobs-not-started");

@@ -1,0 +1,109 @@
+package io.claviger.lab.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import io.claviger.LockClient;
+import io.claviger.internal.text.JobAndPoolNames;
+import io.claviger.kv.PutOptions;
+import io.claviger.kv.Value;
+import io.claviger.once.JobControls;
+import io.claviger.once.JobRuns;
+import io.claviger.once.Occurrence;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import org.junit.jupiter.api.Test;
+
+/** Shows a night of jobs to the person on call. */
+class ConsoleTimelineE2eTest extends BrowserTest {
+    /** The newest run is not overdue, however long the test takes. */
+    private final Instant newest = Instant.now().truncatedTo(ChronoUnit.HOURS).plus(Duration.ofHours(1));
+
+    private Occurrence hour(int ago) {
+        return Occurrence.at(newest.minus(Duration.ofHours(ago)), newest.minus(Duration.ofHours(ago - 1L)));
+    }
+
+    private static String times(Occurrence own) {
+        return "&schedule=0+*+*+*+*&zone=UTC&scheduled_ms=" + own.start().toEpochMilli() + "&next_ms="
+                + own.next().toEpochMilli() + "&due_ms=" + own.due().toEpochMilli();
+    }
+
+    /** Writes an hourly run for each letter, the newest last: succeeded, failed or none. */
+    private void history(LockClient client, String name, String host, String hours) {
+        PutOptions kept = PutOptions.timeToLive(Duration.ofDays(1));
+        int success = hours.length() - 1;
+        for (int ago = success; ago >= 0; ago--) {
+            char kind = hours.charAt(hours.length() - 1 - ago);
+            Occurrence own = hour(ago);
+            if (kind != '-') {
+                String run = "format=1&token=1&attempts=1&duration_ms=60000&state="
+                        + (kind == 's' ? "succeeded" : "failed") + "&host=" + host + "&started_ms="
+                        + own.start().toEpochMilli() + times(own);
+                client.keyValues().put(JobAndPoolNames.onceRecord(name, own.key()), Value.text(run), kept);
+            }
+            if (kind == 's' && success > ago + 1) {
+                Occurrence before = hour(success);
+                String gap = "format=1&key=" + before.key() + times(before) + "&until_ms="
+                        + own.start().toEpochMilli();
+                client.keyValues()
+                        .put(JobAndPoolNames.onceGaps(name) + before.next().toEpochMilli(), Value.text(gap), kept);
+            }
+            success = kind == 's' ? ago : success;
+        }
+    }
+
+    private LockClient night() {
+        LockClient client = client("cron", "web1");
+        history(client, "export", "web1", "sfs" + "s".repeat(30) + "s---sfsss");
+        history(client, "reports/<b>daily", "<i>web2", "s".repeat(12));
+        return client;
+    }
+
+    @Test
+    void O55_theNightIsOnOnePage_withFiltersByNameHostAndState() {
+        night();
+        visit("jobs");
+        page.getByText("Timeline").click();
+        Locator lanes = page.locator(".lane");
+        assertThat(lanes).hasCount(2);
+        assertThat(lanes.first().locator(".missed")).hasCount(3);
+        assertThat(lanes.first().locator(".failed")).hasCount(1);
+        assertThat(page.locator("main b, main .hosts i")).hasCount(0);
+        shoot("timeline");
+        page.setViewportSize(390, 844);
+        assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(390);
+        shoot("timeline-narrow");
+
+        page.locator(".hosts").getByText("<i>web2").click();
+        assertThat(page.locator(".timeline .name")).hasText("reports/<b>daily");
+        visit("timeline?show=missed");
+        assertThat(lanes).hasAttribute("aria-label", "3 missed");
+        visit("timeline?q=DAILY");
+        assertThat(lanes).hasAttribute("aria-label", "12 succeeded");
+        visit("jobs?q=web2");
+        assertThat(page.locator("tbody a")).hasText("reports/<b>daily");
+    }
+
+    @Test
+    void O15_aJobsPageReachesEachRun_andShowsItsPause() {
+        LockClient client = night();
+        new JobControls(client)
+                .pause(
+                        JobRuns.of(client).check("export", Instant.now()).orElseThrow(),
+                        "",
+                        Duration.ofHours(2),
+                        "ada: <b>new disk");
+        visit("job/export");
+        assertShows(main(), "by ada: <b>new disk");
+        assertShows(page.locator("aside"), "claviger once resume");
+        assertThat(page.locator("tbody tr")).hasCount(30);
+        assertThat(page.locator("tbody").getByText("missed")).hasCount(3);
+        shoot("job-paused");
+        page.getByText("Older runs").click();
+        assertThat(page.locator("tbody tr")).hasCount(12);
+        assertShows(page.locator("tbody tr").nth(10), "failed");
+        assertThat(page.getByText("Older runs")).hasCount(0);
+    }
+}
