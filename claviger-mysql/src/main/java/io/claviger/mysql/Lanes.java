@@ -266,7 +266,7 @@ final class Lanes {
             try {
                 table.requireNoPause(read.control(), sessionTtl);
             } catch (UnavailableException paused) {
-                return stepInPause(table, new LockRow(read), live, sent, paused);
+                return stepInPause(table, LockRow.withoutWaiters(read), live, sent, paused);
             }
             return step(table, read, live, sent, () -> {
                 table.requireNoRestore(read, sessionTtl);

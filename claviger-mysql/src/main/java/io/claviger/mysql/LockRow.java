@@ -1,5 +1,6 @@
 package io.claviger.mysql;
 
+import io.claviger.engine.Origin;
 import io.claviger.RejectedException;
 import io.claviger.engine.ClaimLookupResult;
 import io.claviger.engine.Command;
@@ -45,12 +46,29 @@ final class LockRow {
 
     /** Restores the engine, and ends what had expired at the time of the read. */
     LockRow(Row row) {
+        this(row, /* keepsWaiters= */ true);
+    }
+
+    private LockRow(Row row, boolean keepsWaiters) {
         this.row = row;
         byte[] state = row.state();
         this.machine = state == null ? new LockMachine(row.version(), 0) : restore(row.id(), state);
         this.origin = state == null ? row.now() : ByteBuffer.wrap(state).getLong();
+        if (!keepsWaiters) {
+            // The last one first, or those behind a large request would get their permits.
+            view(Integer.MAX_VALUE).stream()
+                    .flatMap(lock -> lock.waiters().reversed().stream())
+                    .forEach(waiter -> {
+                        var _ = applyAt(machine.nowNanos(), new Command.Withdraw(Origin.unnumbered(waiter.session()), waiter.key()));
+                    });
+        }
         // Tokens follow the clock, so they also grow over a restore, a failover and the deletion of the row.
         this.isChanged = ((Event.Ticked) apply(new Command.RaiseCounters(row.now()))).expired() > 0;
+    }
+
+    /** Returns an engine that grants nothing when a holder ends. A waiter that misses its claim queues again. */
+    static LockRow withoutWaiters(Row row) {
+        return new LockRow(row, /* keepsWaiters= */ false);
     }
 
     @SuppressWarnings("UnusedException") // The exceptions of the API have no cause.

@@ -66,7 +66,7 @@ final class RowRelease implements LaneMember {
 
     @Override
     public boolean goesOnInPause(LockRow row) {
-        return handOff.isEmpty() && row.machine().waiterCount() == 0;
+        return handOff.isEmpty();
     }
 
     @Override

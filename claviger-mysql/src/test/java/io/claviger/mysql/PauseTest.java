@@ -282,6 +282,26 @@ class PauseTest extends InVirtualDatabase {
     }
 
     @Test
+    void M3_aWaiterCostsNoHolderOfASemaphoreItsPermitDuringThePause() {
+        Lease held = a.limit("api", 2).tryAcquire().orElseThrow();
+        Lease brief = b.limit("api", 2).tryAcquire().orElseThrow();
+        CompletableFuture<Lease> waiter = b.limit("api", 2).acquireAsync();
+        database.settle();
+        sql("DO SLEEP(1); ALTER TABLE claviger COMMENT 'locks', FORCE");
+        database.setClock(Instant.now());
+        CompletableFuture<Lease> other = a.lock("y").acquireAsync();
+        database.advance(Duration.ofSeconds(1));
+        CompletableFuture<Void> released = brief.releaseAsync();
+        database.advance(Duration.ofSeconds(20));
+        assertThat(released).isCompleted();
+        assertThat(List.of(other, waiter)).as("the locks pause").noneMatch(CompletableFuture::isDone);
+
+        database.advance(Duration.ofSeconds(20));
+        assertThat(waiter).isCompleted();
+        assertThat(held.isValid()).isTrue();
+    }
+
+    @Test
     void M3_aHolderStopsIfTheRestoredRowLacksItsLastRenewal() {
         Lease old = a.lock("x").tryAcquire().orElseThrow();
         sql("CREATE TABLE dump SELECT * FROM claviger");
