@@ -270,6 +270,9 @@ tests:
       - {series: 'claviger_job_failed{name="heals"}', values: "0 1x13 0x25"}
       - {series: 'claviger_job_failed_once{name="heals"}', values: "0 1x13 0x25"}
       - {series: 'claviger_job_last_success_timestamp_seconds{name="heals"}', values: "0x19 1200x20"}
+      # A stand-by succeeds between the scrape of the failure and the evaluation of the rule.
+      - {series: 'claviger_job_failed_once{name="quick"}', values: "0x4 1 0x35"}
+      - {series: 'claviger_job_last_success_timestamp_seconds{name="quick"}', values: "0x5 290x35"}
       # A late start fails, a failed job becomes overdue, and a job with a broken host fails.
       - {series: 'claviger_job_overdue{name="late"}', values: "1x19 0x20"}
       - {series: 'claviger_job_failed{name="late"}', values: "0x19 1x20"}

@@ -129,11 +129,12 @@ groups:
           description: No host has taken over. `claviger once check` names the host and the exit status.
 
       - alert: ClavigerJobFailedOnce
-        # It also goes on during the next run. ALERTS_FOR_STATE has the time at which it began.
+        # It also goes on during the next run, while the last success is the one from before the failure.
         expr: >-
           max by (job, name) (claviger_job_failed_once) > 0
-          or max by (job, name) (ALERTS_FOR_STATE{alertname="ClavigerJobFailedOnce"})
-          > max by (job, name) (claviger_job_last_success_timestamp_seconds)
+          or max by (job, name) (ALERTS{alertname="ClavigerJobFailedOnce", alertstate="firing"})
+          and max by (job, name) (claviger_job_last_success_timestamp_seconds)
+          == max by (job, name) (last_over_time((claviger_job_last_success_timestamp_seconds and claviger_job_failed_once > 0)[70m:1m]))
           unless on (job, name) (ALERTS{alertname=~"ClavigerJob.*", severity="critical", alertstate="firing"} or claviger_job_muted > 0)
         for: 1m
         labels: {severity: warning}
