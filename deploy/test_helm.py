@@ -169,6 +169,7 @@ class ValuesTest(HelmCase):
             ({"podLabels": {"app": "locks"}}, "selects the servers"),
             ({"extraEnv": [{"name": "NUMBER", "value": "1"}]}, "NUMBER"),
             ({"serviceMonitor": {"enabled": "false"}}, "enabled"),
+            ({"serviceMonitor": {"enabled": True}, "nodes": 1, "access": "shared: {}"}, "needs the role read"),
         ]:
             result = self.render_file(values)
             self.assertEqual(result.returncode, 1, values)
@@ -264,6 +265,12 @@ class ChartTest(HelmCase):
         self.assertEqual(self.access_file(inline), b"ci:\n  allow:\n    a: lock")
 
     def test_prometheus_gets_a_password_that_can_only_read(self):
+        self.assertNotIn("Secret/claviger-access", self.objects({"serviceMonitor": {"enabled": True}}))
+        # This stands for a cluster that has the secret.
+        self.chart = shutil.copytree(self.chart, self.folder / "with-secret")
+        (self.chart / "templates/_monitoring.tpl").write_text('{{ define "claviger.sharedPassword" }}c2VjcmV0{{ end }}')
+        self.assertEqual(*(self.objects({"serviceMonitor": {"enabled": True}}) for _ in range(2)))
+        self.assertNotIn("Secret/claviger-access", self.objects({"serviceMonitor": {"enabled": True}, "options": ["--access-file=/a"]}))
         team = {"ci": {"allow": {"a": "lock"}}}
         for access in [None, team, json.dumps(team), yaml.safe_dump(team).strip()]:
             release = self.objects({"serviceMonitor": {"enabled": True}, "access": access})

@@ -124,7 +124,8 @@ serviceMonitor:
   interval: ""
   scrapeTimeout: ""
   # The name and the key of a password of your own, for an identity with the role read on "*". By default, the chart makes
-  # one, and adds it to the access file. It makes a new one at each `helm template`, so name your own for Argo CD.
+  # one, and adds it to the access file. For that, Helm must read the secret above. `helm template` and Argo CD cannot, so
+  # name your own there. Otherwise Prometheus gets the shared password.
   passwordSecret: {}
   # More fields for the tlsConfig of the endpoints, such as cert and keySecret.
   tlsConfig: {}

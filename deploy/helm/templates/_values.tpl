@@ -74,9 +74,11 @@ annotations: {{- include "claviger.override" (list .root.Values.commonAnnotation
 {{- end }}
 {{- end }}
 
-{{/* Not empty if Prometheus needs a password from the chart. That one can only read. */}}
+{{/* Not empty if the chart gives Prometheus a password that can only read. It derives that from the shared one. */}}
 {{- define "claviger.makesMonitoringPassword" }}
-{{- if and (.Values.serviceMonitor).enabled (not (.Values.serviceMonitor).passwordSecret) }}yes{{ end }}
+{{- if and (.Values.serviceMonitor).enabled (not (.Values.serviceMonitor).passwordSecret) }}
+{{- if and (include "claviger.sharedPassword" .) (not (toJson .Values.options | contains "--access-file")) }}yes{{ end }}
+{{- end }}
 {{- end }}
 
 {{- define "claviger.hasAccessFile" }}

@@ -11,14 +11,15 @@
 {{- end }}
 {{- end }}
 {{- /* Without this role, a stopping pod would take the refusal for a cluster without a leader, and would not wait. */}}
-{{- if and (gt (int $.Values.nodes) 1) (hasKey $identities "shared") }}
+{{- $scrapes := and ($.Values.serviceMonitor).enabled (not ($.Values.serviceMonitor).passwordSecret) (not (include "claviger.makesMonitoringPassword" .)) }}
+{{- if and (or (gt (int $.Values.nodes) 1) $scrapes) (hasKey $identities "shared") }}
 {{- if dig "shared" "allow" "*" "" $identities | toString | regexMatch "(?i)read|write|admin" | not }}
 {{- fail "the identity shared needs the role read for \"*\", because the chart checks the servers with its password. Run: claviger access add shared --allow '*=read'" }}
 {{- end }}
 {{- end }}
 {{- if include "claviger.makesMonitoringPassword" . }}
 {{- $secret := printf "%s-monitoring" (include "claviger.name" .) }}
-{{- $password := lookup "v1" "Secret" .Release.Namespace $secret | dig "data" "password" "" | b64dec | default (randAlphaNum 32) }}
+{{- $password := print "monitoring " (include "claviger.sharedPassword" .) | sha256sum }}
 {{- $reader := dict "chart-monitoring" (dict "passwords" (list (print "sha256:" (sha256sum $password))) "allow" (dict "*" (list "read"))) }}
 {{- /* Appending keeps the line numbers and the numbers of a file as they are, but a file in JSON needs a merge. */}}
 {{- $longer := printf "%s\n%s\n" $text (toYaml $reader) }}
