@@ -53,8 +53,8 @@ class CertsCommandTest {
     void thePasswordForMonitoringCanOnlyRead() throws Exception {
         certs(0, "init lock1");
         Path folder = home.resolve(".config/claviger");
-        Path password = folder.resolve("monitoring.password");
-        AccessRules rules = AccessRules.read(folder.resolve("access.yaml"), false);
+        Path password = folder.resolve("server-monitoring.password");
+        AccessRules rules = AccessRules.read(folder.resolve("server-access.yaml"), false);
         Identity monitoring = rules.byPasswordHash(
                         AccessRules.hash(Files.readString(password).strip()))
                 .orElseThrow();
@@ -62,7 +62,7 @@ class CertsCommandTest {
         assertThat(AccessRole.values()).filteredOn(monitoring::maySome).containsExactly(AccessRole.READ);
         assertThat(monitoring.mayAll(AccessRole.READ)).isTrue();
         assertThat(rules.shared().mayAll(AccessRole.ADMIN)).isTrue();
-        assertThat(folder.resolve("server.yaml")).content().contains("access-file: access.yaml");
+        assertThat(folder.resolve("server.yaml")).content().contains("access-file: server-access.yaml");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(password)))
                 .isEqualTo("rw-------");
     }

@@ -88,7 +88,7 @@ class LocalUsersE2eTest {
 
     @Test
     void S26_anotherUserLocksAndRunsJobs_butChangesNothingElse() throws Exception {
-        Program server = serve("--allow-shutdown");
+        Program server = serve();
         int text = port(server, "text");
         int http = port(server, "http");
         int stranger = relay("daemon", text);
@@ -128,9 +128,10 @@ class LocalUsersE2eTest {
             }
             assertThat(curl("daemon", http, "/api/v1/identity")).contains(JOIN + "daemon");
             assertThat(curl("4711", http, "/v1/records/secret")).contains(JOIN + "$USER");
-            assertThat(RawSocket.askOnce(stranger, ".server-shutdown")).isEqualTo("err,not allowed");
             assertThat(lease.isValid()).isTrue();
 
+            assertThat(curl("root", http, "/v1/records/secret", "--interface", "if!lo"))
+                    .endsWith(" 200");
             assertThat(curl("nobody", http, "/v1/records/secret")).endsWith(" 200");
             assertThat(cli(relay("nobody", text), "unlock", "--now", "backup").status())
                     .isZero();

@@ -43,8 +43,8 @@ import java.util.stream.Collectors;
         footer = "HOST is a name or an address by which clients reach a server.")
 final class CertsInitCommand extends CertFilesCommand {
     private static final String PASSWORD = "password";
-    private static final String MONITORING_PASSWORD = "monitoring.password";
-    private static final String ACCESS = "access.yaml";
+    private static final String MONITORING_PASSWORD = "server-monitoring.password";
+    private static final String ACCESS = "server-access.yaml";
     private static final int PASSWORD_BYTES = 16;
 
     /** The file names are relative to the directory, so it can be copied to other hosts. */
@@ -53,7 +53,7 @@ final class CertsInitCommand extends CertFilesCommand {
             tls-cert: server.pem
             tls-key: server-key.pem
             password-file: password
-            access-file: access.yaml
+            access-file: server-access.yaml
             node-ca: ca.pem
             """;
 

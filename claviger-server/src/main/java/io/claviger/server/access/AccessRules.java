@@ -31,6 +31,7 @@ public final class AccessRules {
 
     private final List<Identity> identities;
     private final String checksum;
+    private final boolean hasOnlyReaders;
     private final Map<String, Identity> byName = new HashMap<>();
     private final Map<String, Identity> byHash = new HashMap<>();
     private final Map<String, Identity> byCertificate = new HashMap<>();
@@ -39,6 +40,10 @@ public final class AccessRules {
     private AccessRules(List<Identity> identities, byte[] content) {
         this.identities = List.copyOf(identities);
         this.checksum = sha256(content).substring(0, CHECKSUM_DIGITS);
+        this.hasOnlyReaders = identities.stream()
+                .noneMatch(identity -> identity.name().equals(Identity.SHARED)
+                        || identity.maySome(AccessRole.LOCK)
+                        || identity.maySome(AccessRole.WRITE));
         for (Identity identity : identities) {
             byName.put(identity.name(), identity);
             identity.credentials().passwords().forEach(hash -> byHash.put(hash, identity));
@@ -110,6 +115,11 @@ public final class AccessRules {
     /** Returns the identity of the shared password: the entry {@code shared}, or else an administrator. */
     public Identity shared() {
         return byName.getOrDefault(Identity.SHARED, DEFAULT_SHARED);
+    }
+
+    /** Returns whether no entry can lock or write, or restricts the shared password. */
+    boolean hasOnlyReaders() {
+        return hasOnlyReaders;
     }
 
     /** Returns whether any identity has {@code users}. */

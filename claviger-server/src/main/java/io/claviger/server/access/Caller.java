@@ -48,8 +48,8 @@ public final class Caller {
     private final String address;
     private volatile CachedIdentity cached;
 
-    /** The command that gives all roles to a {@linkplain #localUser local user}; empty for other callers. */
-    private final String joinCommand;
+    /** The sentence that says how all roles are given to a {@linkplain #localUser local user}; empty for other callers. */
+    private final String howToJoin;
 
     /** The caller's entry in one version of the file. */
     private record CachedIdentity(@Nullable AccessRules rules, Identity identity) {}
@@ -67,13 +67,13 @@ public final class Caller {
             Function<AccessRules, Optional<Identity>> credential,
             String name,
             CachedIdentity cached,
-            String joinCommand) {
-        this.joinCommand = joinCommand;
+            String howToJoin) {
+        this.howToJoin = howToJoin;
         this.file = file;
         this.credential = credential;
         this.name = name;
         this.address =
-                name.isEmpty() || name.equals(Identity.SHARED) || !joinCommand.isEmpty() ? "" : IDENTITY_PREFIX + name;
+                name.isEmpty() || name.equals(Identity.SHARED) || !howToJoin.isEmpty() ? "" : IDENTITY_PREFIX + name;
         this.cached = cached;
     }
 
@@ -102,12 +102,15 @@ public final class Caller {
                 rules -> Optional.empty(),
                 user.orElse("this user"),
                 new CachedIdentity(null, LOCAL_USER),
-                "sudo usermod -aG " + group + " " + user.orElse("$USER"));
+                group.equals("root")
+                        ? "The server runs as root, so use sudo, or give it a user and a group of its own"
+                        : "To join it: sudo usermod -aG " + group + " "
+                                + user.orElse("$USER (without an account here, give the server a password)"));
     }
 
     /** Returns whether this is a {@link #localUser}. */
     public boolean isLocalUser() {
-        return !joinCommand.isEmpty();
+        return !howToJoin.isEmpty();
     }
 
     /** Returns whether the caller's roles must be checked. */
@@ -118,7 +121,7 @@ public final class Caller {
     /** Returns the sentence that tells how the caller can get a role. */
     public String remedy(String role) {
         return isLocalUser()
-                ? "Only root and the server's group may do that. To join it: " + joinCommand
+                ? "Only root and the server's group may do that. " + howToJoin
                 : "Add the role " + role + " to the access file";
     }
 
@@ -130,6 +133,14 @@ public final class Caller {
     /** Returns whether the access file applies to this caller, which is false for {@link #UNRESTRICTED}. */
     public boolean isNamed() {
         return file != null;
+    }
+
+    /**
+     * Returns whether the caller shares the server with other identities, so that its labels name it, and it leaves them a
+     * {@link FairShareReserve}. Identities that only read change nothing for the shared password.
+     */
+    public boolean hasRivals() {
+        return file != null && !(name.equals(Identity.SHARED) && file.rules().hasOnlyReaders());
     }
 
     /** Returns whether the file still accepts the credential for the same identity. */
@@ -255,7 +266,7 @@ public final class Caller {
 
     /** Returns a label with the identity in front, such as {@code billing: export.py on batch1}. */
     public String label(String label) {
-        return isNamed() ? ClientLabel.SERVER.truncate(new IdentifiedLabel(name, label).text()) : label;
+        return hasRivals() ? ClientLabel.SERVER.truncate(new IdentifiedLabel(name, label).text()) : label;
     }
 
     /**

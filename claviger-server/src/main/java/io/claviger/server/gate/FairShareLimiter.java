@@ -76,7 +76,7 @@ final class FairShareLimiter {
     /** Returns the denial of a command as a message; null if the command leaves enough to the others. */
     @Nullable
     String denial(Caller caller, Command command, RecordUsage growth, ClientHoldingsView holdings) {
-        if (growth.bytes() == 0) {
+        if (growth.bytes() == 0 || !caller.hasRivals()) {
             return null;
         }
         RecordUsage more = pending.plus(growth);

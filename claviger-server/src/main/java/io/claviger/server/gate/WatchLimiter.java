@@ -40,7 +40,7 @@ final class WatchLimiter {
             if (used + more > max) {
                 return Optional.of("the server has reached its limit of " + description);
             }
-            boolean beyondShare = caller.isNamed() && !FairShareReserve.isLeft(own + more, max - used - more);
+            boolean beyondShare = caller.hasRivals() && !FairShareReserve.isLeft(own + more, max - used - more);
             return beyondShare
                     ? Optional.of(caller.name() + " has reached its share of the server's " + description)
                     : Optional.empty();

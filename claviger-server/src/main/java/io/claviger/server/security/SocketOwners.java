@@ -30,6 +30,7 @@ final class SocketOwners {
     private static final short NLM_F_REQUEST = 1;
     private static final byte IPPROTO_TCP = 6;
     private static final byte TCP_LISTEN = 10;
+    private static final int LOOPBACK_INTERFACE = 1;
     private static final int ADDRESS_BYTES = 16;
     private static final int REQUEST_BYTES = 72;
 
@@ -76,8 +77,8 @@ final class SocketOwners {
         message.putShort((short) from.getPort()).putShort((short) to.getPort());
         message.put(Arrays.copyOf(from.getAddress().getAddress(), ADDRESS_BYTES));
         message.put(Arrays.copyOf(to.getAddress().getAddress(), ADDRESS_BYTES));
-        // Any interface, and no cookie.
-        message.putInt(0).putLong(-1).order(ByteOrder.nativeOrder());
+        // The interface also matches a socket that is bound to none. There is no cookie.
+        message.order(ByteOrder.nativeOrder()).putInt(LOOPBACK_INTERFACE).putLong(-1);
         // The kernel responds before the first call returns.
         boolean isFound = call(send, REQUEST_BYTES) == REQUEST_BYTES
                 && call(receive, message.capacity()) >= INODE + Integer.BYTES

@@ -93,16 +93,6 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         return slot == null || slot.authenticateAs(authenticated);
     }
 
-    /** Finds the client's user, and then runs an action. Every user may lock, so few requests need this. */
-    void withLocalUser(Runnable action) {
-        var unused = front.localUsers()
-                .of(channel.localAddress(), channel.remoteAddress())
-                .thenAccept(user -> onLoop(() -> {
-                    caller = user.get().isLocalUser() ? user.get() : caller;
-                    action.run();
-                }));
-    }
-
     Caller caller() {
         return caller;
     }

@@ -10,7 +10,6 @@ import io.claviger.server.limits.RefusedConnectionLimiter;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.ClientAuthenticator;
 import io.claviger.server.security.ConnectionSecurityGuard;
-import io.claviger.server.security.LocalUsers;
 import io.claviger.server.sequencer.CommandSequencer;
 import io.claviger.server.sequencer.SessionIdGenerator;
 import io.claviger.server.sequencer.StateMachineLoop;
@@ -148,10 +147,6 @@ public final class TextFront implements Front {
     /** Returns the password check; empty if clients need no password. */
     Optional<ClientAuthenticator> password() {
         return guard.authenticator();
-    }
-
-    LocalUsers localUsers() {
-        return guard.localUsers();
     }
 
     AuthorizationGate gate() {

@@ -1,5 +1,6 @@
 package io.claviger.server.access;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,6 +31,21 @@ class ReloadingAccessFileTest {
         for (int i = 0; i < 4; i++) {
             access.reloadIfChanged();
         }
+    }
+
+    @Test
+    void A6_anIdentityThatOnlyReadsChangesNothingForTheSharedPassword() throws Exception {
+        String reader = "monitoring: {allow: {'*': [read]}}\n";
+        Path file = Files.writeString(folder.resolve("access.yaml"), reader);
+        ReloadingAccessFile access = open(file);
+        Caller shared = Caller.of(access, rules -> Optional.of(rules.shared())).orElseThrow();
+        assertThat(shared.hasRivals()).isFalse();
+        assertThat(shared.label("job")).isEqualTo("job");
+
+        Files.writeString(file, reader + "team: {allow: {x: [lock]}}\n");
+        settle(access);
+        assertThat(shared.hasRivals()).isTrue();
+        assertThat(shared.label("job")).isEqualTo("shared: job");
     }
 
     @Test

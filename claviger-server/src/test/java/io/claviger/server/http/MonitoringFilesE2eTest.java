@@ -86,7 +86,7 @@ class MonitoringFilesE2eTest {
     void theScrapeConfigurationOfTheManualReachesAServerWithTlsAndAPassword(@TempDir Path files) throws IOException {
         String scrape = scrapeConfiguration();
         assertThat(setting(scrape, "ca_file")).isEqualTo("ca.pem");
-        Path password = Files.writeString(files.resolve("monitoring.password"), "secret");
+        Path password = Files.writeString(files.resolve("server-monitoring.password"), "secret");
         TestPki pki = new TestPki(files);
         pki.serve(pki.issue("lock1"));
         Security security = Security.builder()
@@ -111,7 +111,7 @@ class MonitoringFilesE2eTest {
     @Test
     void prometheusAcceptsTheScrapeConfigurationOfTheManual(@TempDir Path files) throws Exception {
         Files.writeString(files.resolve("prometheus.yml"), scrapeConfiguration());
-        Files.writeString(files.resolve("monitoring.password"), "secret");
+        Files.writeString(files.resolve("server-monitoring.password"), "secret");
         Files.copy(RULES, files.resolve("prometheus-alerts.yaml"));
         assertPromtoolSucceeds(files, "check", "config", "prometheus.yml");
     }
