@@ -93,12 +93,14 @@ class DoctorTest {
                         "client.pem",
                         "client.yaml",
                         "password",
+                        "server-access.yaml",
                         "server-ca-key.pem",
                         "server-key.pem",
+                        "server-monitoring.password",
                         "server.pem",
                         "server.yaml");
         for (String name : before.keySet()) {
-            if (name.contains("key") || name.equals("password")) {
+            if (name.contains("key") || name.endsWith("password")) {
                 assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve(name))))
                         .as(name)
                         .isEqualTo("rw-------");
@@ -177,7 +179,7 @@ class DoctorTest {
 
     /** Gives the server of this host an access file. No server runs. */
     private Path accessFile(String content) throws Exception {
-        replace("server.yaml", "text-port: 0", "text-port: 0\naccess-file: access.yaml");
+        replace("server.yaml", "access-file: .*", "access-file: access.yaml");
         replace("client.yaml", "url: .*", "url: localhost:1");
         Path file = Files.writeString(folder.resolve("access.yaml"), content);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
