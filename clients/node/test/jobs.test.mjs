@@ -204,7 +204,7 @@ test('O19 a start that never gets its lock makes the job known to the check', as
 
 test('O12 a start that cannot be written keeps no job from running', async ({ open, gateway, name }) => {
   for (const status of [403, 503]) {
-    const url = await gateway(({ url }, forward) => (url.includes('%20%20') ? { status } : forward()));
+    const url = await gateway(({ url }, forward) => (/%2F%20%20(?!%20)/.test(url) ? { status } : forward()));
     assert((await hourly(open(url), `${name}/${status}`).run(() => {})).ran);
   }
   assert.deepEqual(warningsOf(name), []);

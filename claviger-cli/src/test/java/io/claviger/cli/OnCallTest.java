@@ -115,7 +115,7 @@ class OnCallTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '^', textBlock = """
             1 | once pause nothing --for 1h              | there is no job 'nothing'
             1 | once pause --prefix no/ --for 1h         | the check lists no job whose name begins with 'no/'
             1 | once pause --host wbe1 --for 1h          | no job has run on 'wbe1', so nothing was paused
@@ -156,7 +156,7 @@ class OnCallTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiterString = "=>", quoteCharacter = '#', textBlock = """
+    @CsvSource(delimiterString = "=>", quoteCharacter = '^', textBlock = """
             /usr/local/bin/backup.sh --all >>/var/log/backup 2>&1 => /usr/local/bin/backup.sh
             cd /srv/app && RAILS_ENV=production bundle exec rake => bundle
             test -x /usr/bin/certbot && exec certbot renew => certbot

@@ -115,7 +115,7 @@ class ScheduledJobsTest {
         String name = "a\"b\\\nc";
         others.onceAt(name, past, past.plus(Duration.ofDays(3))).withClock(then).run(attempt -> {});
         assertThat(claviger(1, "once", "check"))
-                .contains("overdue  2020-03-27 18:30  no run since it was due at 2020-03-30 18:30 UTC")
+                .containsPattern("overdue  2020-03-27 18:30  - +no run since it was due at 2020-03-30 18:30 UTC")
                 .hasLineCount(3);
         assertThat(claviger(1, "once", "check", "--json")).containsPattern("\"due\": ?\"2020-03-30T18:35:00Z\"");
         assertThat(claviger(1, "once", "check", "--prometheus"))

@@ -1,6 +1,5 @@
 package io.claviger.mysql;
 
-import io.claviger.engine.Origin;
 import io.claviger.RejectedException;
 import io.claviger.engine.ClaimLookupResult;
 import io.claviger.engine.Command;
@@ -8,6 +7,7 @@ import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
+import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -59,7 +59,9 @@ final class LockRow {
             view(Integer.MAX_VALUE).stream()
                     .flatMap(lock -> lock.waiters().reversed().stream())
                     .forEach(waiter -> {
-                        var _ = applyAt(machine.nowNanos(), new Command.Withdraw(Origin.unnumbered(waiter.session()), waiter.key()));
+                        var _ = applyAt(
+                                machine.nowNanos(),
+                                new Command.Withdraw(Origin.unnumbered(waiter.session()), waiter.key()));
                     });
         }
         // Tokens follow the clock, so they also grow over a restore, a failover and the deletion of the row.

@@ -20,7 +20,7 @@ class JobScenariosOfSpringTest extends JobScenarios {
             this.host = host;
         }
 
-        @Locked(value = NAME, once = "k", keep = "${keep}")
+        @Locked(value = NAME, once = "k", keep = "${keep}", maxWait = "${timeout}")
         public void keyed() {
             host.work();
         }

@@ -78,7 +78,9 @@ public final class LogRecovery {
 
     private static IOException heapTooSmall(Path directory, MemoryPlan memory, Throwable cause) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
-            long stored = files.filter(file -> !file.endsWith("reserve")).mapToLong(file -> file.toFile().length()).sum();
+            long stored = files.filter(file -> !file.endsWith("reserve"))
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
             // Records may take a quarter of the heap.
             long enough = Math.max(2 * memory.heap(), 4 * stored);
             return new UserFacingIOException(

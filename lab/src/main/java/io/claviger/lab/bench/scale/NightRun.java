@@ -56,7 +56,8 @@ public final class NightRun {
 
     private boolean measure(String out) throws IOException, InterruptedException {
         List<String> options = List.of("--volatile", "--http-port", String.valueOf(http));
-        try (BenchServerProcess server = new BenchServerProcess(program, Files.createDirectories(folder), port, options);
+        try (BenchServerProcess server =
+                        new BenchServerProcess(program, Files.createDirectories(folder), port, options);
                 BulkCommandSession bulk = server.awaitSession("")) {
             bulk.apply(jobs * RUNS_PER_JOB, this::run, Event.RecordPut.class);
             time("command_s", () -> server.listAs("", 23 * jobs, "once", "ls", "--since", "24h"));
@@ -81,7 +82,8 @@ public final class NightRun {
         Occurrence hour = Occurrence.at(start, start.plus(Duration.ofHours(1)));
         String fields = "format=1&state=succeeded&attempts=1&host=web" + number % 3 + "&token=1&started_ms="
                 + start.toEpochMilli() + "&duration_ms=9000&status=0&max_attempts=3&schedule=0+*+*+*+*&zone=UTC"
-                + "&scheduled_ms=" + start.toEpochMilli() + "&next_ms=" + hour.next().toEpochMilli() + "&due_ms="
+                + "&scheduled_ms=" + start.toEpochMilli() + "&next_ms="
+                + hour.next().toEpochMilli() + "&due_ms="
                 + hour.due().toEpochMilli();
         return new Command.PutRecord(
                 Origin.NONE,
@@ -94,8 +96,9 @@ public final class NightRun {
 
     /** Fails for any status but 200. */
     private void get(String path) throws IOException {
-        try (InputStream body =
-                URI.create("http://127.0.0.1:" + http + "/api/v1/" + path).toURL().openStream()) {
+        try (InputStream body = URI.create("http://127.0.0.1:" + http + "/api/v1/" + path)
+                .toURL()
+                .openStream()) {
             body.transferTo(OutputStream.nullOutputStream());
         }
     }
