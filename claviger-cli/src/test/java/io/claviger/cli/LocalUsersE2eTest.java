@@ -112,10 +112,10 @@ class LocalUsersE2eTest {
             }
 
             for (String refused : List.of(
-                    "unlock --now backup",
+                    "unlock --all --now backup",
                     "kv get secret",
                     "kv put secret t",
-                    "kv ls",
+                    "kv list",
                     "history",
                     "once forget migrate v1")) {
                 assertThat(cli(stranger, refused.split(" ", -1)).err())
@@ -123,17 +123,17 @@ class LocalUsersE2eTest {
                         .contains(JOIN + "daemon");
             }
             assertThatThrownBy(() -> other.keyValues().get("secret")).hasMessageContaining(JOIN);
-            for (String path : List.of("/v1/records/secret", "/api/v1/records", "/api/v1/sessions")) {
+            for (String path : List.of("/api/v1/record?key=secret", "/api/v1/records", "/api/v1/sessions")) {
                 assertThat(curl("daemon", http, path)).contains(JOIN + "daemon").endsWith(" 403");
             }
             assertThat(curl("daemon", http, "/api/v1/identity")).contains(JOIN + "daemon");
-            assertThat(curl("4711", http, "/v1/records/secret")).contains(JOIN + "$USER");
+            assertThat(curl("4711", http, "/api/v1/record?key=secret")).contains(JOIN + "$USER");
             assertThat(lease.isValid()).isTrue();
 
-            assertThat(curl("root", http, "/v1/records/secret", "--interface", "if!lo"))
+            assertThat(curl("root", http, "/api/v1/record?key=secret", "--interface", "if!lo"))
                     .endsWith(" 200");
-            assertThat(curl("nobody", http, "/v1/records/secret")).endsWith(" 200");
-            assertThat(cli(relay("nobody", text), "unlock", "--now", "backup").status())
+            assertThat(curl("nobody", http, "/api/v1/record?key=secret")).endsWith(" 200");
+            assertThat(cli(relay("nobody", text), "unlock", "--all", "--now", "backup").status())
                     .isZero();
             await().until(() -> !lease.isValid());
         }
@@ -162,8 +162,8 @@ class LocalUsersE2eTest {
             await().untilAsserted(() -> {
                 assertThat(RawSocket.askOnce(stranger, "lock,name:" + text)).isEqualTo("ok");
                 assertThat(cli(stranger, "kv", "get", "secret").err()).contains(JOIN);
-                assertThat(curl("daemon", http, "/v1/records/secret")).contains(JOIN);
-                assertThat(curl("nobody", http, "/v1/records/secret")).endsWith(" 200");
+                assertThat(curl("daemon", http, "/api/v1/record?key=secret")).contains(JOIN);
+                assertThat(curl("nobody", http, "/api/v1/record?key=secret")).endsWith(" 200");
             });
         }
         curl("daemon", Objects.requireNonNull(nodePorts.get("a")), "/");

@@ -1,5 +1,6 @@
 package io.claviger.mysql;
 
+import java.util.concurrent.Callable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -62,8 +63,12 @@ class SharedStatementsTest extends InBusyClient {
     @Test
     void M10_byDefault_aCrowdRunsAloneIfTheSharedStatementsAreRefused() {
         openBusy(Sharing.IF_POSSIBLE);
-        nextSharedWrite.set(_ -> {
-            throw new SQLException("sql injection violation");
+        nextSharedWrite.set(new Fault() {
+            @Override
+            public Object around(Callable<Object> statement) throws SQLException {
+                nextSharedWrite.set(this);
+                throw new SQLException("sql injection violation");
+            }
         });
         assertThat(tryLocks(16)).allMatch(lease -> result(lease).isPresent());
         assertThat(together(16, i -> busy.lock("m" + i).tryAcquireAsync()))
