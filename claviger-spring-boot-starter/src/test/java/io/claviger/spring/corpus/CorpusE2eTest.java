@@ -287,6 +287,7 @@ class CorpusE2eTest {
             Shop.Rows table = context.getBean(Shop.Rows.class);
             assertLinear(
                     rows,
+                    2_000,
                     () -> inRequest(() -> products(id, rows)
                             .forEach(each -> context.getBean(Shop.Stock.class)
                                     .locked(each.id, () -> table.find(Product.class, each.id).stock--))));
@@ -338,6 +339,11 @@ class CorpusE2eTest {
         }
 
         private void assertLinear(int rows, Runnable work) {
+            assertLinear(rows, 0, work);
+        }
+
+        /** @param eagerReads the fixed number of reads with which a request compares all its entities at its first grants */
+        private void assertLinear(int rows, int eagerReads, Runnable work) {
             Statistics statistics = context.getBean(EntityManagerFactory.class)
                     .unwrap(SessionFactory.class)
                     .getStatistics();
@@ -345,7 +351,7 @@ class CorpusE2eTest {
             statistics.setStatisticsEnabled(true);
             work.run();
             statistics.setStatisticsEnabled(false);
-            assertThat(statistics.getPrepareStatementCount()).isBetween((long) rows, 6L * rows);
+            assertThat(statistics.getPrepareStatementCount()).isBetween((long) rows, 6L * rows + eagerReads);
         }
 
         private List<Product> products(long id, int rows) {
