@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Tag;
@@ -169,19 +168,17 @@ class PerformancePageTest {
                     return next.get();
                 };
             };
-            Step job = name -> () -> client.once(name, "key").run(attempt -> {});
+            // An extra run reads no pause. Whether that read gets a round trip of its own depends on the threads.
+            Step job = name -> () -> client.once(name, "key").again().run(attempt -> {});
             for (Step step : List.of(lock, handOver, job)) {
-                // A job reads its run and its pauses at the same time.
-                AtomicLong counter = step.equals(job) ? relay.sequential : relay.begun;
-                relay.responseDelayMillis = step.equals(job) ? 50 : 0;
                 List<Long> roundTrips = new ArrayList<>();
                 List<Long> synced = new ArrayList<>();
                 for (int i = 0; i < REPETITIONS; i++) {
                     Callable<?> counted = step.prepare("name" + ++names);
                     long syncsBefore = syncs.call();
-                    long roundTripsBefore = counter.get();
+                    long roundTripsBefore = relay.begun.get();
                     Object result = counted.call();
-                    roundTrips.add(counter.get() - roundTripsBefore);
+                    roundTrips.add(relay.begun.get() - roundTripsBefore);
                     synced.add(syncs.call() - syncsBefore);
                     if (result instanceof Lease handedOver) {
                         handedOver.release();

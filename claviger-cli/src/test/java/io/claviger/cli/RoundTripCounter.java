@@ -8,10 +8,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /** A relay on loopback. A round trip begins whenever a client sends after its server has, or for the first time. */
@@ -21,14 +19,6 @@ final class RoundTripCounter implements AutoCloseable {
     final AtomicLong begun = new AtomicLong();
     final AtomicLong answered = new AtomicLong();
     final AtomicLong dynamoWrites = new AtomicLong();
-
-    /** Like {@link #begun}, but requests on several connections share a round trip if no response lies between them. */
-    final AtomicLong sequential = new AtomicLong();
-
-    /** With a delay, no response overtakes a request that the client sends at the same time. */
-    volatile long responseDelayMillis;
-
-    private final AtomicBoolean anyWaits = new AtomicBoolean();
     private final ServerSocket listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
@@ -57,14 +47,9 @@ final class RoundTripCounter implements AutoCloseable {
         AtomicBoolean waits = new AtomicBoolean();
         start(() -> copy(client, server, bytes -> {
             begun.addAndGet(waits.getAndSet(true) ? 0 : 1);
-            sequential.addAndGet(anyWaits.getAndSet(true) ? 0 : 1);
             dynamoWrites.addAndGet(DYNAMODB_WRITE.matcher(bytes).results().count());
         }));
-        start(() -> copy(server, client, bytes -> {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(responseDelayMillis));
-            anyWaits.set(false);
-            answered.addAndGet(waits.getAndSet(false) ? 1 : 0);
-        }));
+        start(() -> copy(server, client, bytes -> answered.addAndGet(waits.getAndSet(false) ? 1 : 0)));
     }
 
     private static void copy(Socket from, Socket to, Observer observer) throws IOException {
