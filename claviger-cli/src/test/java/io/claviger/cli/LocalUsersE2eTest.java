@@ -133,7 +133,8 @@ class LocalUsersE2eTest {
             assertThat(curl("root", http, "/api/v1/record?key=secret", "--interface", "if!lo"))
                     .endsWith(" 200");
             assertThat(curl("nobody", http, "/api/v1/record?key=secret")).endsWith(" 200");
-            assertThat(cli(relay("nobody", text), "unlock", "--all", "--now", "backup").status())
+            assertThat(cli(relay("nobody", text), "unlock", "--all", "--now", "backup")
+                            .status())
                     .isZero();
             await().until(() -> !lease.isValid());
         }
