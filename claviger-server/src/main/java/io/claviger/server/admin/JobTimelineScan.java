@@ -36,11 +36,18 @@ public record JobTimelineScan(Duration length, String text, String host, State s
     /** What became of a run. A slot with several runs shows the one that comes last here. */
     public enum State {
         /** Only for the selection. */
-        ALL,
-        SUCCEEDED,
-        RUNNING,
-        MISSED,
-        FAILED
+        ALL(0),
+        SUCCEEDED(1),
+        RUNNING(2),
+        MISSED(3),
+        FAILED(4);
+
+        /** Stands for the state in a mark. */
+        private final int number;
+
+        State(int number) {
+            this.number = number;
+        }
     }
 
     /**
@@ -100,7 +107,7 @@ public record JobTimelineScan(Duration length, String text, String host, State s
                             .map(mark -> new int[] {
                                 mark.first(),
                                 mark.last(),
-                                mark.state().ordinal(),
+                                mark.state().number,
                                 mark.runs(),
                                 listed.indexOf(mark.host())
                             })
