@@ -105,11 +105,7 @@ public record JobTimelineScan(Duration length, String text, String host, State s
                     marks.values().stream()
                             .sorted(Comparator.comparing(Mark::state))
                             .map(mark -> new int[] {
-                                mark.first(),
-                                mark.last(),
-                                mark.state().number,
-                                mark.runs(),
-                                listed.indexOf(mark.host())
+                                mark.first(), mark.last(), mark.state().number, mark.runs(), listed.indexOf(mark.host())
                             })
                             .toList());
         }
