@@ -371,7 +371,7 @@ class AdminApiE2eTest {
         paths.keySet().stream()
                 .filter(path -> path.matches("/metrics|/(health|node)/.*|/api/v1/(?!requests/|record$|changes$).*"))
                 .forEach(described::add);
-        assertThat(described).hasSize(19).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
+        assertThat(described).hasSize(20).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
         for (String path : described) {
             if (path.startsWith("/api/") && paths.getAsJsonObject(path).has("get")) {
                 JsonElement properties = paths.getAsJsonObject(path)

@@ -97,16 +97,16 @@ class JobStatesE2eTest {
     }
 
     @Test
-    void O15_theRunsIncludeTheMissedOnes() {
+    void O15_theRunsIncludeTheMissedOnesOfTheCheck_andNoGuesses() {
         putRun(server, "backup", "running", 6);
         putRun(server, "backup", "failed", 5);
         putRun(server, "backup", "succeeded", 2);
         putRun(server, "backup/old", "succeeded", 300);
         assertThat(column(jobs("name=backup").get(0).getAsJsonObject().getAsJsonArray("runs"), "state"))
-                .containsExactly("missed", "missed", "succeeded", "missed", "missed", "failed", "abandoned");
+                .containsExactly("missed", "succeeded", "failed", "abandoned");
         assertThat(column(jobs("q=backup/").get(0).getAsJsonObject().getAsJsonArray("runs"), "state"))
-                .hasSize(30)
-                .containsOnly("missed");
+                .as("the recorded times are not those of the schedule, so only the first missed one is known")
+                .containsExactly("missed", "succeeded");
         assertThat(jobs("name=back")).isEmpty();
     }
 }

@@ -121,7 +121,7 @@ class MonitoringFilesE2eTest {
     }
 
     private static String setting(String yaml, String key) {
-        return find(yaml, "\\b" + key + ": ([\\w.]+)");
+        return find(yaml, "\\b" + key + ": ([\\w.-]+)");
     }
 
     private static String find(String text, String pattern) {
