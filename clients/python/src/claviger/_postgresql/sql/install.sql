@@ -48,7 +48,8 @@ complete := installed = 3
             list_claims, list_sessions, status, short_acquire, short_release, commit_acquire, commit_release,
             list_live, has_crashed_unsynced}'::text[]) name
         WHERE to_regproc($$"claviger".$$ || name) IS NULL)
-    AND EXISTS (SELECT FROM pg_proc WHERE oid = to_regproc($$"claviger".list_runs$$) AND strpos(prosrc, 'stopped') > 0)
+    AND NOT EXISTS (SELECT FROM pg_proc WHERE oid = to_regproc($$"claviger".list_runs$$)
+        AND strpos(pg_get_functiondef(oid), 'stopped') = 0 AND pg_has_role(proowner, 'USAGE'))
     AND NOT EXISTS (SELECT FROM pg_proc
         WHERE oid = to_regproc($$"claviger".exchange$$) AND proacl IS NULL AND pg_has_role(proowner, 'USAGE'));
 -- At a higher isolation level, the row of a concurrent installation would seem to be missing.

@@ -189,11 +189,14 @@ class SchemaTest {
                             run.replace("=2", "=x"),
                             "dead/3",
                             "format=1&due=1",
+                            "dead/5",
+                            run.replace("running&attempts=2", "failed&attempts=2147483647&stopped=3"),
                             "dead/4",
                             "\0%")
                     .forEach((key, value) -> client.keyValues().put(".claviger/once/" + key, Value.text(value)));
 
-            assertThat(server.sql(runs)).isEqualTo("dead|1|abandoned|2|t rechnung/müller|a/100%|succeeded|1|f");
+            assertThat(server.sql(runs))
+                    .isEqualTo("dead|1|abandoned|2|t dead|5|failed|3|t rechnung/müller|a/100%|succeeded|1|f");
             assertThat(server.sql("SELECT host FROM " + schema + ".runs")).isEqualTo("büro 1");
             assertThat(server.sql("SELECT " + schema + ".readable('a\\000')")).isEqualTo("a\\000");
         }
