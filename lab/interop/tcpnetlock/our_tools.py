@@ -160,7 +160,9 @@ def term(place, kind):
 @against_both('do: 124 after Ctrl-C')
 def interrupt(place, kind):
     port = port_of(place, kind)
-    tool = holding(port, 'our-int', lambda: do(place, port, '--lock-name', 'our-int', '--', 'sleep', '100'))
+    # A probe of the lock could meet the previous probe, while the tool is still starting.
+    tool = do(place, port, '--lock-name', 'our-int', '--shell', '--', 'echo up; exec sleep 100')
+    tool.says('up')
     tool.signal(signal.SIGINT)
     equal(tool.status(), 124)
     wait_free(port, 'our-int')
