@@ -120,7 +120,7 @@ export const jobs = {
             <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
             <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
     }
-    return html`${top}<div class="rows"><${Table} name="jobs" columns=${[[''], ['', 160], ['w1', 171], ['w2', 88], ['w2', 120], ['w2', 112], ['w1', 152], ['w1', 160]]}
+    return html`${top}<div class="rows"><${Table} name="jobs" columns=${[[''], ['', 176], ['w1', 171], ['w2', 88], ['w2', 120], ['w2', 112], ['w1', 152], ['w1', 160]]}
         head=${[['', 'Job'], ['', 'State'], ['w1', 'Last 30 runs'], ['num w2', 'Duration'], ['w2', 'Schedule'], ['w2', 'Last success'],
           ['w1', 'Due'], ['w1', 'Last start']]}>
       <tbody>${data.jobs.map(job => html`<${JobRow} key=${job.name} job=${job} />`)}</tbody><//></div>

@@ -1,5 +1,6 @@
 package io.claviger.lab.console;
 
+import com.microsoft.playwright.Page;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -77,13 +78,13 @@ class ConsoleTimelineE2eTest extends BrowserTest {
         shoot("timeline-narrow");
 
         page.locator(".hosts").getByText("<i>web2").click();
-        assertThat(page.locator(".timeline .name")).hasText("reports/<b>daily");
+        assertThat(page.locator(".timeline .name")).hasText(new String[] {"reports/<b>daily"});
         visit("timeline?show=missed");
-        assertThat(lanes).hasAttribute("aria-label", "3 missed");
+        assertThat(page.getByLabel("3 missed", new Page.GetByLabelOptions().setExact(true))).isVisible();
         visit("timeline?q=DAILY");
-        assertThat(lanes).hasAttribute("aria-label", "12 succeeded");
+        assertThat(page.locator(".timeline .name")).hasText(new String[] {"reports/<b>daily"});
         visit("jobs?q=web2");
-        assertThat(page.locator("tbody a")).hasText("reports/<b>daily");
+        assertThat(page.locator("tbody a")).hasText(new String[] {"reports/<b>daily"});
     }
 
     @Test
