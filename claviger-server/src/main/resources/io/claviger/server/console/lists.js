@@ -58,7 +58,8 @@ export const locks = {
   },
   content() {
     const {data, route} = state;
-    const top = html`<${Top} title="Locks" label="Search name, program or host">${FILTERS.map(([key, label, n]) =>
+    const ofJobs = parameter('q') && html`<a class="more end" href=${'#/jobs?' + new URLSearchParams({q: parameter('q')})}>Search the jobs</a>`;
+    const top = html`<${Top} title="Locks" label="Search name, program or host" end=${ofJobs}>${FILTERS.map(([key, label, n]) =>
       html`<${Chip} label=${label} n=${data[n]} set=${{show: key}} on=${parameter('show') === key} />`)}<//>`;
     if (!data.found) {
       return html`${top}${route.p.size ? html`<${Nothing} what="lock" where="Names, programs and hosts are searched." />` : html`<${First} />`}`;

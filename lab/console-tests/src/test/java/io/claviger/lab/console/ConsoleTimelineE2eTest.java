@@ -1,5 +1,9 @@
 package io.claviger.lab.console;
 
+import io.claviger.engine.Command;
+import io.claviger.Lease;
+import java.util.Optional;
+import java.util.List;
 import com.microsoft.playwright.Page;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -85,6 +89,41 @@ class ConsoleTimelineE2eTest extends BrowserTest {
         assertThat(page.locator(".timeline .name")).hasText(new String[] {"reports/<b>daily"});
         visit("jobs?q=web2");
         assertThat(page.locator("tbody a")).hasText(new String[] {"reports/<b>daily"});
+    }
+
+    @Test
+    void aLockLeadsToItsJob_andSimilarNamesShowWhereTheyDiffer() throws Exception {
+        LockClient client = night();
+        client.lock("export").acquire();
+        for (String tenant : List.of("alpha", "gamma")) {
+            client.lock("tenants/regions/eu-central-1/customers/" + tenant + "/invoices/monthly/recount")
+                    .acquire();
+        }
+        visit("locks?q=tenants");
+        assertThat(page.locator("tbody .cut > :nth-child(2)")).containsText(new String[] {"alpha", "gamma"});
+        visit("locks?q=export");
+        page.getByText("Search the jobs").click();
+        assertShows(main(), "Last 30 runs");
+        visit("lock/export");
+        page.getByText("The runs of this job").click();
+        assertShows(main(), "This job is ok");
+    }
+
+    @Test
+    void aRevokedHolderThatNeverStopsCanBeFreedAtOnce() throws Exception {
+        LockClient client = client("cron", "web1");
+        Lease lease = client.lock("export").acquire();
+        server.submit(new Command.Revoke("export", Optional.empty(), Command.Urgency.WHEN_SAFE));
+        visit("lock/export");
+        assertShows(main(), "stopping");
+        Locator button = page.getByText("Force release…");
+        button.click();
+        page.keyboard().press("Escape");
+        assertThat(button).isFocused();
+        button.click();
+        page.getByText("Free it at once").click();
+        assertShows(main(), "This lock is free");
+        assertThat(lease.isValid()).isFalse();
     }
 
     @Test
