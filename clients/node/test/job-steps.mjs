@@ -86,7 +86,7 @@ export function jobStepsFor(server, name, proxy, direct, open) {
     fail: id => hosts[id].fail({ name: 'TaskError' }),
     ends: async (id, how) => assert.equal(await until(() => hosts[id].end), how),
     suspend(host) {
-      const only = host ? ['--new-host', '--host', host === 'here' ? hostname() : host] : [];
+      const only = host ? ['--new', '--host', host === 'here' ? hostname() : host] : [];
       return server.command('once pause', name, '--for', '1h', ...only);
     },
     unsuspend: () => server.command('once resume', name),

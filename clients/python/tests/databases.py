@@ -62,10 +62,10 @@ class Database(Server):
             return [tuple(row) for row in connection.execute(statement, values, steady() + LIMIT)]
 
     def state(self, name):
-        rows = self.sql("SELECT token, label, permits, kept FROM claviger.live WHERE name = $1 ORDER BY place", name.encode())
+        rows = self.sql("SELECT token, label, permits, kept, revoked FROM claviger.live WHERE name = $1 ORDER BY place", name.encode())
         claims = [
-            {"token": token, "client": {"label": label.decode()}, "permits": permits, "kept": kept}
-            for token, label, permits, kept in rows
+            {"token": token, "client": {"label": label.decode()}, "permits": permits, "kept": kept, "revoked": revoked}
+            for token, label, permits, kept, revoked in rows
         ]
         return {"holders": [each for each in claims if each["token"]], "waiters": [each for each in claims if not each["token"]]}
 

@@ -151,7 +151,7 @@ class JobSteps:
         assert how == (word or ("ran" if call.result().ran else "skipped"))
 
     def suspend(self, host=None):
-        only = [] if host is None else ["--new-host", "--host", socket.gethostname() if host == "here" else host]
+        only = [] if host is None else ["--new", "--host", socket.gethostname() if host == "here" else host]
         assert self.server.command("once", "pause", self.name, "--for", "1h", *only).returncode == 0
 
     def unsuspend(self):

@@ -18,14 +18,15 @@ def status_of(job: JobHistory) -> JobStatus:
         state, details = "overdue", f"{missed}; {details}" if details else missed
     warnings = [*(hosts.warnings_of(job) if state in ("ok", "running") else ()), *filter(None, [job.schedules.alternation(job.now)])]
     if (host := job.host_that_ignores_pause) is not None:
-        warnings.append(f"it ran on {host} despite the pause. Upgrade Claviger there")
+        warnings.append(f"it ran on {host} despite the pause. Upgrade Claviger there, and repeat the pause")
     parts = [*map(str, job.pauses), details, job.gaps.text(), *(f"warning: {text}" for text in warnings)]
     if host is None and any(not each.host for each in job.pauses):
         state = "paused"
-    elif host is None and job.now < job.muted_until:
+    elif job.now < job.muted_until:
         state, parts = "muted", [f"until {minute(job.muted_until)} UTC", *parts]
     success = None if job.success is None else _datetime(job.success.end)
-    following = None if job.expectation is None else estimates.time_after(job.expectation, job.now)
+    resumes = next((each.until for each in job.pauses if not each.host), job.now)
+    following = None if job.expectation is None else estimates.time_after(job.expectation, resumes)
     next_time = None if following is None else _datetime(following)
     return JobStatus(job.name, state, success, "; ".join(filter(None, parts)), tuple(warnings), job.gaps.count, next_time)
 

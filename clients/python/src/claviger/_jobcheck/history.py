@@ -35,6 +35,7 @@ class JobHistory:
         self._start: Start | None = None
         self._keyed_start: Start | None = None
         self._start_has_run = False
+        self._during_pause: Run | None = None
         self._last_runs: list[Run] = []
         self._summarized_key = ""  # The runs before this success change nothing, so they are not read.
         self._estimate: tuple[Occurrence, Occurrence] | None = None  # With the recorded occurrence that it stems from.
@@ -69,6 +70,8 @@ class JobHistory:
         is_of_start = self._start is not None and self._start.run.key == key
         is_recent = len(key) != len(self._summarized_key) or key > self._summarized_key
         self.gaps.add_run(key, value)
+        if self.pauses and self._during_pause is None and self._ignores_pause(any_run := stored.run_of(key, value)):
+            self._during_pause = any_run
         is_keyed = not expires or b"&keep_ms=" in value
         if not is_keyed:
             self.schedules.add(key, value)
@@ -91,7 +94,7 @@ class JobHistory:
 
     @property
     def is_known(self) -> bool:
-        return bool(self.newest or self._start or self._keyed_start)
+        return bool(self.newest or self._start or self._keyed_start or self.pauses)
 
     @property
     def is_keyed(self) -> bool:
@@ -161,9 +164,11 @@ class JobHistory:
 
     @property
     def host_that_ignores_pause(self) -> str | None:
-        run = self.newest
-        is_ignored = run and not run.is_extra and any(each.covers(run.host) and run.started > each.since for each in self.pauses)
-        return run.host if run and is_ignored else None
+        run = self.newest if self._ignores_pause(self.newest) else self._during_pause
+        return None if run is None else run.host
+
+    def _ignores_pause(self, run: Run | None) -> bool:
+        return run is not None and not run.is_extra and any(each.covers(run.host) and run.started > each.since for each in self.pauses)
 
     @property
     def _latest_schedule(self) -> Occurrence | None:

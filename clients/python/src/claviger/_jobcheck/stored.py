@@ -103,7 +103,7 @@ def run_of(key: str, value: bytes | str, *, expires: bool = False) -> Run | None
             keep=_time(fields["keep_ms"]) if re.fullmatch(r"[1-9][0-9]{0,17}", fields.get("keep_ms", "")) else None,
             retry=_time(fields["retry_ms"]) if "retry_ms" in fields else None,
             max_attempts=_runs.number(fields.get("max_attempts", "0")),
-            is_stopped=is_used_up and state == "failed",
+            is_stopped=is_used_up and state == "failed" and "stopped" in fields,
             is_extra="again" in fields,
         )
     except (KeyError, ValueError):

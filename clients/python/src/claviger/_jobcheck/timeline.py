@@ -6,6 +6,7 @@ import itertools
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from .. import _occurrences
 from .history import JobHistory
 from .stored import Run
 
@@ -26,14 +27,23 @@ class Missed(NamedTuple):
 
 
 def missed_runs(job: JobHistory, runs: list[Run], since: float) -> Iterator[Missed]:
-    """Returns the rows for the missed runs of the check, without the keys that have a row as `runs`."""
+    """Returns the rows for the missed runs of the check, without the keys of `runs`, which have begun."""
     listed = {run.key for run in runs}
+    next_times = {run.key: run.occurrence.next for run in runs if run.occurrence and run.state != "succeeded"}
     for gap in job.gaps.with_unrecorded(job.unrecorded_gap):
-        due = [(key, time) for key, time in gap.open.items() if time >= since]
+        times, unknown_from = gap.open, gap.unknown_from
+        if unknown_from is not None and list(times.values()) == [unknown_from]:
+            # Without a schedule, a gap knows only its first time. If that run has begun, its record has the next one.
+            while (following := next_times.get(_occurrences.key_of(unknown_from), 0)) > unknown_from:
+                unknown_from = following
+            if unknown_from >= gap.until:
+                continue
+            times = {_occurrences.key_of(unknown_from): unknown_from}
+        due = [(key, time) for key, time in times.items() if time >= since]
         stretches = [(is_listed, list(each)) for is_listed, each in itertools.groupby(due, lambda run: run[0] in listed)]
         rows = [Missed(*each[0], len(each), is_whole=True) for is_listed, each in stretches if not is_listed]
-        listed.update(gap.open)
-        if gap.unknown_from is not None and gap.until > since:
+        listed.update(times)
+        if unknown_from is not None and gap.until > since:
             is_continued = bool(stretches) and not stretches[-1][0]
-            rows.append((rows.pop() if is_continued else Missed("", max(gap.unknown_from, since), 1, False))._replace(is_whole=False))
+            rows.append((rows.pop() if is_continued else Missed("", max(unknown_from, since), 1, False))._replace(is_whole=False))
         yield from rows

@@ -12,6 +12,7 @@ import io.claviger.fixtures.server.TestServer;
 import io.claviger.internal.text.ClientLabel;
 import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.kv.Value;
+import io.claviger.once.Once;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -98,6 +99,25 @@ class OnCallTest {
     }
 
     @Test
+    void O53_aPauseWithoutARunIsListed_andCanBeResumed() throws Exception {
+        run(team, 0, "once pause migrate --for 1h --new");
+        run(team, 123, "run --once v1 migrate -- true");
+        assertThat(run(team, 0, "once check")).containsPattern("migrate +paused");
+        run(team, 0, "once resume --prefix mig");
+        run(team, 0, "run --once v1 migrate -- true");
+    }
+
+    @Test
+    void O54_aHolderThatGoesOnWorkingIsNotReportedAsStopped() throws Exception {
+        try (LockClient deaf = LockClient.connect(url("team") + "&session-ttl=3s")) {
+            Once job = deaf.once("backup", "v1");
+            job.begin(job.lock().acquire()).join();
+            assertThat(run(admin, 124, "once stop backup")).contains("has not confirmed that its work has ended");
+            run(team, 121, "run --once v1 backup -- true");
+        }
+    }
+
+    @Test
     void O53_aHostThatIgnoresAPauseIsNotified() throws Exception {
         admin.job(0, "backup", "true");
         run(admin, 0, "run --once v1 migrate -- true");
@@ -140,7 +160,7 @@ class OnCallTest {
                 new BackendClientFactory(), environment("team"), "run", "--once", "v1", "backup", "--", "sleep", "600");
         await("the attempt").until(() -> run(admin, 0, "once ls").contains("running"));
 
-        assertThat(run(team, 125, "once stop backup")).contains("role");
+        assertThat(run(team, 125, "once stop backup")).contains("needs the role admin");
         assertThat(run(admin, 0, "once ls")).contains("running");
 
         assertThat(run(admin, 0, "once stop backup --reason wrong-disk")).contains("No host repeats this run");
@@ -161,7 +181,9 @@ class OnCallTest {
             cd /srv/app && RAILS_ENV=production bundle exec rake => bundle
             test -x /usr/bin/certbot && exec certbot renew => certbot
             yes() { command yes "$@" || :; };yes | ./install => yes
-            PGPASSWORD='a secret' pg_dump shop =>
+            PGPASSWORD='a secret' pg_dump shop => pg_dump
+            cd "/srv/my app" && sleep $((RANDOM%60)); "./export.sh" => ./export.sh
+            if [ -x /usr/bin/backup ]; then /usr/bin/backup; fi => /usr/bin/backup
             PGPASSWORD=a\\ secret pg_dump shop =>
             """)
     void theHolderOfAMarkedLineIsItsProgram_andNeverASecret(String line, @Nullable String program) {

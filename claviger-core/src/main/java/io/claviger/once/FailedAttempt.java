@@ -208,7 +208,10 @@ public record FailedAttempt(
         Optional<String> gap = fields.optional(prefix + "gap");
         return new FailedAttempt(
                 JobRecordFields.text(fields, prefix + "key"),
-                Integer.parseInt(fields.text(prefix + "attempt")),
+                // A client before 0.9.0 has this number for an extra attempt at a stopped run.
+                Optional.of(Integer.parseInt(fields.text(prefix + "attempt")))
+                        .filter(number -> number != JobRun.USED_UP)
+                        .orElse(1),
                 JobRecordFields.text(fields, prefix + "host"),
                 JobRecordFields.time(fields.text(prefix + "time_ms")),
                 fields.optional(prefix + "status").stream()

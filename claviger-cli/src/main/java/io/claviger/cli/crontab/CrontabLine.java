@@ -29,11 +29,15 @@ public record CrontabLine(
     /** The longest command of a marked line. The system passes no argument of twice this length. */
     public static final int MAX_LENGTH = 64 * 1024;
 
-    /** Skips the functions of {@code bin/claviger-sh}, plain assignments, and plain commands such as {@code cd /srv &&}. */
+    /** A word that may have quotes or a sum in it, but no backslash and no command. */
+    private static final String WORD = "(?:[^ \\t;&|'\"\\\\`()]|'[^']*+'|\"[^\"\\\\`]*+\"|\\(\\([^()]*+\\)\\))++";
+
+    /** Skips the functions of {@code bin/claviger-sh}, assignments, and commands such as {@code cd /srv &&}. */
     private static final Pattern FIRST_PROGRAM = Pattern.compile("(?:(?:echo|yes)\\(\\) \\{.*?; \\};){0,2}+"
-            + "(?:[ \\t(]*+(?:(?:cd|\\.|source|export|umask|set|test|\\[|sleep)[ \\t][^;&|'\"\\\\`(]*+(?:&&|\\|\\||;)"
-            + "|\\w++=[\\w./:$-]*+[ \\t])){0,20}+"
-            + "[ \\t(]*+(?:exec[ \\t]++)?+([\\w./~$-]++)(?=[ \\t;&|<>)]|$)");
+            + "(?:[ \\t({]*+(?:(?:if[ \\t]++|then[ \\t]++)?+(?:cd|\\.|source|export|umask|set|test|\\[|sleep)(?:[ \\t]++"
+            + WORD
+            + "){0,20}+[ \\t]*+(?:&&|\\|\\||;)|\\w++=(?:" + WORD + ")?+[ \\t])){0,20}+"
+            + "[ \\t({]*+(?:(?:exec|if|then)[ \\t]++)?+[\"']?+([\\w./~$-]++)[\"']?+(?=[ \\t;&|<>)]|$)");
 
     /** What {@code bin/claviger-sh} accepts. */
     private static final Pattern MARKED =

@@ -1,6 +1,5 @@
 package io.claviger.cli.once;
 
-import io.claviger.LockClient;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
@@ -8,14 +7,8 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockFormatter;
-import io.claviger.once.JobRuns;
-import io.claviger.once.JobStatus;
-import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.ToIntBiFunction;
 
 /** Base class of {@code once pause} and {@code once resume}, which select their jobs alike. */
 abstract class JobPauseCommand extends JobRunsCommand {
@@ -49,8 +42,18 @@ abstract class JobPauseCommand extends JobRunsCommand {
         return scope.host.orElse("");
     }
 
-    /** Connects, and returns the exit status of the work, which gets at least one job. */
-    final int withJobs(ToIntBiFunction<LockClient, List<JobStatus>> work) {
+    /** Returns the name of the one job; empty if the command selects several. */
+    final Optional<String> job() {
+        return Optional.of(job).filter(name -> !name.isEmpty());
+    }
+
+    /** Returns the start of the names of several jobs. */
+    final String prefix() {
+        return scope.prefix.orElse("");
+    }
+
+    /** @throws BadOptionException unless the words select jobs in one way */
+    final void checkSelection() {
         if (scope.host.filter(String::isBlank).isPresent()) {
             throw new BadOptionException("--host", "is empty. Write the name that uname -n prints on that host");
         }
@@ -64,22 +67,5 @@ abstract class JobPauseCommand extends JobRunsCommand {
         if (!job.isEmpty()) {
             LockNameValidator.check(List.of(job));
         }
-        String prefix = scope.prefix.orElse("");
-        return withClient(client -> {
-            JobRuns runs = JobRuns.of(client);
-            List<JobStatus> jobs = job.isEmpty()
-                    ? runs.check(Instant.now()).stream()
-                            .filter(found -> found.name().startsWith(prefix))
-                            .sorted(Comparator.comparing(JobStatus::name))
-                            .toList()
-                    : runs.check(job, Instant.now()).stream().toList();
-            if (!jobs.isEmpty()) {
-                return work.applyAsInt(client, jobs);
-            }
-            return job.isEmpty()
-                    ? notFound("the check lists no job"
-                            + (prefix.isEmpty() ? "" : " whose name begins with " + LockFormatter.quoted(prefix)))
-                    : noJob("there is no job ", job);
-        });
     }
 }

@@ -131,7 +131,7 @@ class ConsoleTimelineE2eTest extends BrowserTest {
         LockClient client = night();
         new JobControls(client)
                 .pause(
-                        JobRuns.of(client).check("export", Instant.now()).orElseThrow(),
+                        "export", JobRuns.of(client).check("export", Instant.now()),
                         "",
                         Duration.ofHours(2),
                         "ada: <b>new disk");
