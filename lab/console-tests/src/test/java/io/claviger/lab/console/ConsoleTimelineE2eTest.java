@@ -1,14 +1,11 @@
 package io.claviger.lab.console;
 
-import io.claviger.engine.Command;
-import io.claviger.Lease;
-import java.util.Optional;
-import java.util.List;
-import com.microsoft.playwright.Page;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.internal.text.JobAndPoolNames;
 import io.claviger.kv.PutOptions;
@@ -19,6 +16,7 @@ import io.claviger.once.Occurrence;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Shows a night of jobs to the person on call. */
@@ -84,7 +82,8 @@ class ConsoleTimelineE2eTest extends BrowserTest {
         page.locator(".hosts").getByText("<i>web2").click();
         assertThat(page.locator(".timeline .name")).hasText(new String[] {"reports/<b>daily"});
         visit("timeline?show=missed");
-        assertThat(page.getByLabel("3 missed", new Page.GetByLabelOptions().setExact(true))).isVisible();
+        assertThat(page.getByLabel("3 missed", new Page.GetByLabelOptions().setExact(true)))
+                .isVisible();
         visit("timeline?q=DAILY");
         assertThat(page.locator(".timeline .name")).hasText(new String[] {"reports/<b>daily"});
         visit("jobs?q=web2");
@@ -113,7 +112,7 @@ class ConsoleTimelineE2eTest extends BrowserTest {
     void aRevokedHolderThatNeverStopsCanBeFreedAtOnce() throws Exception {
         LockClient client = client("cron", "web1");
         Lease lease = client.lock("export").acquire();
-        server.submit(new Command.Revoke("export", Optional.empty(), Command.Urgency.WHEN_SAFE));
+        server.admin().revoke("export");
         visit("lock/export");
         assertShows(main(), "stopping");
         Locator button = page.getByText("Force release…");
@@ -131,7 +130,8 @@ class ConsoleTimelineE2eTest extends BrowserTest {
         LockClient client = night();
         new JobControls(client)
                 .pause(
-                        "export", JobRuns.of(client).check("export", Instant.now()),
+                        "export",
+                        JobRuns.of(client).check("export", Instant.now()),
                         "",
                         Duration.ofHours(2),
                         "ada: <b>new disk");
